@@ -22,7 +22,7 @@ import (
 // and its other entries do not.
 
 // fillFileSums sets the stored SHA-256 and actual size on local attachments that were read before.
-func fillFileSums(p *plan.Planner, observed []connectors.Entry) {
+func fillFileSums(p *Planner, observed []connectors.Entry) {
 	for i := range observed {
 		if sum := fileSum(p, observed[i].Key); len(sum.Sha256) > 0 {
 			copy(observed[i].Sum[:], sum.Sha256)
@@ -42,7 +42,7 @@ func isReplaced(stored *agentv1.FileSum, c *connectors.Entry) bool {
 
 // trackFileContents stores the size and digest that the system first reports for each shared file, and returns the
 // value of collectionCtx.replaced. A copy's size is in its entry link already.
-func trackFileContents(p *plan.Planner, l *collectionCtx) map[string]bool {
+func trackFileContents(p *Planner, l *collectionCtx) map[string]bool {
 	replaced := map[string]bool{}
 	for i := range l.observed {
 		c := &l.observed[i]
@@ -78,12 +78,12 @@ func replacedProblem(original bool) *model.Problem {
 
 // copyFileSums copies the stored sums to the new key of a moved record, as far as the step's budget
 // allows. The old rows stay, because entries are compared with them until the link moves.
-func copyFileSums(p *plan.Planner) {
+func copyFileSums(p *Planner) {
 	eachEntryLink(p, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) {
 		if c == nil || link.Collection != connectors.Attachments || p.BudgetExhausted() {
 			return
 		}
-		sum, old := p.Entries.Sums[plan.FileKey{Record: p.Shadow.Key, Attachment: link.Key}], p.Entries.Sums[plan.FileKey{Record: p.Rec.Key, Attachment: link.Key}]
+		sum, old := p.Sums[plan.FileKey{Record: p.Shadow.Key, Attachment: link.Key}], p.Sums[plan.FileKey{Record: p.Rec.Key, Attachment: link.Key}]
 		if sum != nil && (!bytes.Equal(old.GetSha256(), sum.Sha256) || old.GetBytes() != sum.Bytes) {
 			p.SpendRow()
 			setFileSum(p, p.Rec.Key, link.Key, sum)
@@ -93,7 +93,7 @@ func copyFileSums(p *plan.Planner) {
 
 // requestFileSum reports whether a local attachment cannot be emitted yet because its sum is
 // unknown. It then enqueues the read, or opens a hold if the file is too large.
-func requestFileSum(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry) bool {
+func requestFileSum(p *Planner, rule model.CollectionRule, c *connectors.Entry) bool {
 	if rule.Collection() != connectors.Attachments || c.Sum != [32]byte{} {
 		return false
 	}
@@ -111,7 +111,7 @@ func requestFileSum(p *plan.Planner, rule model.CollectionRule, c *connectors.En
 
 // ensureFileFetched reports whether the content of an entry is ready to be written. If not, it
 // enqueues the fetch, or opens a hold if the file is too large.
-func ensureFileFetched(p *plan.Planner, rule model.CollectionRule, e *entry) bool {
+func ensureFileFetched(p *Planner, rule model.CollectionRule, e *entry) bool {
 	if rule.Collection() != connectors.Attachments {
 		return true
 	}
@@ -128,7 +128,7 @@ func ensureFileFetched(p *plan.Planner, rule model.CollectionRule, e *entry) boo
 	if mayBeUnreadLocalFile(p, e) {
 		return false
 	}
-	if p.Entries.Fetched[e.child] {
+	if p.Fetched[e.child] {
 		return true
 	}
 	enqueueTransfer(p, model.FetchFileItem(p.Shadow.ID, e.child))
@@ -153,27 +153,27 @@ func sanitizeFileName(name string) string {
 }
 
 // fileSum returns a copy of the stored description of a file of the linked record, which may be empty.
-func fileSum(p *plan.Planner, attachment string) plan.FileSum {
-	return cmp.Or(proto.CloneOf(p.Entries.Sums[plan.FileKey{Record: p.Shadow.Key, Attachment: attachment}]), new(agentv1.FileSum))
+func fileSum(p *Planner, attachment string) plan.FileSum {
+	return cmp.Or(proto.CloneOf(p.Sums[plan.FileKey{Record: p.Shadow.Key, Attachment: attachment}]), new(agentv1.FileSum))
 }
 
 // setFileSum stores the description of a file of the local record key, or deletes it if sum is nil.
-func setFileSum(p *plan.Planner, key connectors.Key, attachment string, sum plan.FileSum) {
+func setFileSum(p *Planner, key connectors.Key, attachment string, sum plan.FileSum) {
 	file := plan.FileKey{Record: key, Attachment: attachment}
-	p.Entries.Sums[file] = sum
+	p.Sums[file] = sum
 	p.Do(plan.SetFileSum{File: file, Sum: sum})
 }
 
-func isTransferring(p *plan.Planner, it model.Item) bool {
-	_, queued := p.Entries.Transfers[it]
+func isTransferring(p *Planner, it model.Item) bool {
+	_, queued := p.Transfers[it]
 	return queued
 }
 
 // enqueueTransfer enqueues a transfer unless it is queued already.
-func enqueueTransfer(p *plan.Planner, it model.Item) {
+func enqueueTransfer(p *Planner, it model.Item) {
 	if !isTransferring(p, it) {
 		p.SpendRow()
-		p.Entries.Transfers[it] = 0
+		p.Transfers[it] = 0
 		p.Do(plan.Transfer{Item: it})
 	}
 }
@@ -186,7 +186,7 @@ type File struct {
 }
 
 // FileOf returns the content of an entry of the record. live is false if the entry is deleted, incomplete or another record's.
-func FileOf(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID) (f File, live bool) {
+func FileOf(p *Planner, rule model.CollectionRule, child crdt.RecordID) (f File, live bool) {
 	e, ok := loadEntry(p, rule, child)
 	copy(f.Sum[:], e.content["sha256"].AsBytes())
 	f.Site, f.Bytes = e.site, e.content["bytes"].AsInt()

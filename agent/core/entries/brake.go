@@ -11,13 +11,13 @@ import (
 // had when it was linked are part of its create and do not count.
 
 // isAfterLink reports whether atMillis, on the agent's clock, is after the record was linked.
-func isAfterLink(p *plan.Planner, atMillis int64) bool {
+func isAfterLink(p *Planner, atMillis int64) bool {
 	return atMillis-p.Self.AheadMillis > p.LinkRegister(p.Shadow.ID).Op.Stamp.Millis()
 }
 
 // brakeNewEntry applies the brake to a local entry that is not shared yet, and reports whether the
 // entry is held. A held entry stays held when the record is linked again.
-func brakeNewEntry(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry, child crdt.RecordID) bool {
+func brakeNewEntry(p *Planner, rule model.CollectionRule, c *connectors.Entry, child crdt.RecordID) bool {
 	if isFromUnsharedRecord(p, c) {
 		// Only a person knows whether that record was the partner's duplicate or another customer's.
 		return p.HoldUnlessApproved(outgoingHold(p, rule, child, model.CodeEntryFromUnshared,
@@ -32,7 +32,7 @@ func brakeNewEntry(p *plan.Planner, rule model.CollectionRule, c *connectors.Ent
 
 // brakeOutgoingEntry applies the brake to a new or changed local entry, and reports whether the
 // entry is held.
-func brakeOutgoingEntry(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID) bool {
+func brakeOutgoingEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID) bool {
 	if h, _ := p.Hold(child, rule.Field()); h.Code == model.BrakeChangeOut.Code() {
 		return true // already held; use no budget, so that later entries are reached
 	}
@@ -41,7 +41,7 @@ func brakeOutgoingEntry(p *plan.Planner, rule model.CollectionRule, child crdt.R
 
 // brakeIncomingEntry applies the brake to the write of a remote entry, and reports whether the
 // write is held.
-func brakeIncomingEntry(p *plan.Planner, e *entry, kind connectors.WriteKind) bool {
+func brakeIncomingEntry(p *Planner, e *entry, kind connectors.WriteKind) bool {
 	if e.deleted || kind == connectors.WriteAddEntry && !e.correction && !isAfterLink(p, e.atMillis) {
 		return false
 	}
@@ -53,8 +53,8 @@ func brakeIncomingEntry(p *plan.Planner, e *entry, kind connectors.WriteKind) bo
 
 // moveEntryHolds moves the holds of a record's entries to its new key, until the step's budget is
 // exhausted.
-func moveEntryHolds(p *plan.Planner) {
-	children := p.Entries.Children[p.Shadow.ID]
+func moveEntryHolds(p *Planner) {
+	children := p.Children[p.Shadow.ID]
 	fields := []crdt.Field{""}
 	for _, rule := range p.Sys.Binding.Collections() {
 		fields = append(fields, rule.Field())
@@ -68,8 +68,8 @@ func moveEntryHolds(p *plan.Planner) {
 }
 
 // moveUnsentEntryHolds moves the holds of unshared entries, whose IDs depend on the record's key.
-func moveUnsentEntryHolds(p *plan.Planner, rule model.CollectionRule) {
-	entryLinks := p.Entries.Links.In(rule.Collection())
+func moveUnsentEntryHolds(p *Planner, rule model.CollectionRule) {
+	entryLinks := p.Links.In(rule.Collection())
 	if plan.IsReplacedRecord(p.Context) { // a recreated record's entry keys identify other entries
 		return
 	}
@@ -83,7 +83,7 @@ func moveUnsentEntryHolds(p *plan.Planner, rule model.CollectionRule) {
 }
 
 // moveHold moves one hold, if it exists, together with its resolution.
-func moveHold(p *plan.Planner, f crdt.Field, from, to crdt.RecordID) {
+func moveHold(p *Planner, f crdt.Field, from, to crdt.RecordID) {
 	h, held := p.Hold(from, f)
 	if !held || h.Key == p.Rec.Key || p.BudgetExhausted() {
 		return

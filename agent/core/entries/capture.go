@@ -54,8 +54,8 @@ func (l *collectionCtx) originalLink(c *connectors.Entry, child crdt.RecordID) s
 	return shadow.EntryLink{Collection: l.collection, Key: c.Key, Child: child, AtMillis: model.Millis(c.At), CreatedHere: true}
 }
 
-func loadCollection(p *plan.Planner, rule model.CollectionRule) *collectionCtx {
-	entryLinks := p.Entries.Links.In(rule.Collection())
+func loadCollection(p *Planner, rule model.CollectionRule) *collectionCtx {
+	entryLinks := p.Links.In(rule.Collection())
 	l := newCollection(rule, p.Rec.Children[rule.Collection()], entryLinks)
 	if l.foreign = foreignEntries(p, l); rule.Collection() != connectors.Attachments {
 		return l
@@ -71,7 +71,15 @@ func loadCollection(p *plan.Planner, rule model.CollectionRule) *collectionCtx {
 
 // Capture emits ops for the entries that users added, changed or deleted in a record's
 // child collections. in is the record's open intent, or nil.
-func Capture(p *plan.Planner, in *plan.Intent) {
+//
+// The result has the links of the entries that a late write of the agent has added a second time.
+func Capture(p *Planner, in *plan.Intent) (duplicates []shadow.EntryLink) {
+	p = &Planner{Planner: p.Planner, EntryFacts: p.EntryFacts, LastWriteFailed: p.LastWriteFailed}
+	captureCollections(p, in)
+	return p.duplicates
+}
+
+func captureCollections(p *Planner, in *plan.Intent) {
 	if p.Shadow.Updated == 0 && !p.Rec.CreatedBy.Self && len(p.Sys.Binding.Collections()) > 0 { // its description was just shared
 		p.Do(plan.RecheckSoon)
 	}
@@ -109,11 +117,11 @@ func filesLast(rules []model.CollectionRule) []model.CollectionRule {
 
 // captureEntry compares a linked entry with its link. It links an unlinked one if that is a copy,
 // and otherwise emits it as new.
-func captureEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) {
+func captureEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) {
 	if link, linked := l.entryLinks[c.Key]; linked && !entryKeyReused(&link, c) {
 		if link.Duplicate {
 			if !link.Gone {
-				p.Duplicates = append(p.Duplicates, link)
+				p.duplicates = append(p.duplicates, link)
 			}
 			return
 		}
@@ -131,7 +139,7 @@ func captureEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connect
 
 // prepareNewEntry reports whether an unlinked entry is ready to be emitted, or to be held for the problem that it returns.
 // Otherwise it links the entry as a copy, leaves it out, or starts what the entry waits for.
-func prepareNewEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (ready bool, problem *model.Problem) {
+func prepareNewEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (ready bool, problem *model.Problem) {
 	if skipCarriedEntry(p, l, c) || c.Author.Self && recognizeOwnEntry(p, l, in, c) {
 		return false, nil
 	}
@@ -157,7 +165,7 @@ func prepareNewEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *conn
 }
 
 // recognizeOwnEntry reports whether the agent has written an unlinked entry of its account, and links it if it can.
-func recognizeOwnEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) bool {
+func recognizeOwnEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) bool {
 	if slices.ContainsFunc(in.Adds(l.collection), func(add *plan.Intent) bool { return mayBeAddedBy(p, add, c) }) {
 		return true // the open write may have added it; ConfirmWrite decides
 	}
@@ -166,13 +174,13 @@ func recognizeOwnEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *co
 }
 
 // agentMillis converts a time on the system's clock to the agent's.
-func agentMillis(p *plan.Planner, at time.Time) int64 {
+func agentMillis(p *Planner, at time.Time) int64 {
 	return model.Millis(at) - p.ClockAhead.Milliseconds()
 }
 
 // captureLocalOnlyEntry handles an unlinked entry that the binding does not send. If a lost store
 // sent it while it was still public, it is linked again so that it can be withdrawn.
-func captureLocalOnlyEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) {
+func captureLocalOnlyEntry(p *Planner, l *collectionCtx, c *connectors.Entry) {
 	link := new(l.originalLink(c, childIDOf(p, l, c)))
 	_, emitted := loadEntry(p, l.rule, link.Child)
 	if !emitted {
@@ -187,7 +195,7 @@ func captureLocalOnlyEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entr
 }
 
 // childIDOf returns the ID of the child record for an unlinked entry.
-func childIDOf(p *plan.Planner, l *collectionCtx, c *connectors.Entry) crdt.RecordID {
+func childIDOf(p *Planner, l *collectionCtx, c *connectors.Entry) crdt.RecordID {
 	_, reused := l.entryLinks[c.Key]
 	return LocalEntryID(p, p.Shadow.Key, l.collection, c, reused)
 }
@@ -195,7 +203,7 @@ func childIDOf(p *plan.Planner, l *collectionCtx, c *connectors.Entry) crdt.Reco
 // matchOwnEntry links an entry written by the agent's account to a shared entry that has no other
 // local key and matches by content or correlation key. Such an entry is a copy whose write the
 // store has forgotten. It reports whether it found a match.
-func matchOwnEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) (matched bool) {
+func matchOwnEntry(p *Planner, l *collectionCtx, c *connectors.Entry) (matched bool) {
 	if l.candidates == nil {
 		l.candidates = candidateEntries(p, l)
 	}
@@ -207,7 +215,7 @@ func matchOwnEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) (matc
 	var unlinked []*entry
 	for i := range candidates {
 		e, sourceDigest := candidates[i].shownBy(p, c), ""
-		link, linked := p.Entries.Links.Of(e.child)
+		link, linked := p.Links.Of(e.child)
 		switch input := entryInputOf(l.rule, e); {
 		case linked && link.Key != "" && link.Key != c.Key && (!e.correction || link.CreatedHere):
 			continue
@@ -232,21 +240,21 @@ func matchOwnEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) (matc
 }
 
 // candidateEntries returns the shared entries, except those with a valid link to a local key.
-func candidateEntries(p *plan.Planner, l *collectionCtx) []entry {
+func candidateEntries(p *Planner, l *collectionCtx) []entry {
 	known := loadEntries(p, l.rule)
 	unlinked := map[string]bool{}
 	for i := range l.observed {
 		unlinked[l.observed[i].Key] = l.isUnlinked(&l.observed[i])
 	}
 	return slices.DeleteFunc(known, func(e entry) bool {
-		link, _ := p.Entries.Links.Of(e.child)
+		link, _ := p.Links.Of(e.child)
 		return link.Key != "" && !unlinked[link.Key]
 	})
 }
 
 // linkEntry links a local entry to a child record. sourceDigest is the digest of the shared content
 // that the entry represents.
-func linkEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, child crdt.RecordID, sourceDigest string) {
+func linkEntry(p *Planner, l *collectionCtx, c *connectors.Entry, child crdt.RecordID, sourceDigest string) {
 	link := &shadow.EntryLink{
 		Collection: l.collection, Key: c.Key, Child: child, ObservedDigest: localDigest(l.collection, c), SharedDigest: sourceDigest,
 		AtMillis: model.Millis(c.At), CreatedHere: child == childIDOf(p, l, c),
@@ -258,7 +266,7 @@ func linkEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, child crd
 
 // emitNewEntry emits a new local entry, or holds it if problem is set or the pact rejects it. comment is the child
 // record of a file's comment, or zero.
-func emitNewEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, problem *model.Problem, comment crdt.RecordID) {
+func emitNewEntry(p *Planner, l *collectionCtx, c *connectors.Entry, problem *model.Problem, comment crdt.RecordID) {
 	rule := l.rule
 	field, ok := p.Pact.Field(rule.Field())
 	if !ok || !field.MayWrite(p.Config.Site) {
@@ -308,7 +316,7 @@ func emitNewEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, proble
 }
 
 // entryValue returns the pact value of a local entry.
-func entryValue(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry, content map[string]value.Value, at time.Time) value.Value {
+func entryValue(p *Planner, rule model.CollectionRule, c *connectors.Entry, content map[string]value.Value, at time.Time) value.Value {
 	who, _ := authorAndText(p, rule, c)
 	author := map[string]value.Value{"name": value.Text(who.Name), "source": value.Text(p.Sys.Title)}
 	isRelayed := who.Side.Name != ""
@@ -330,14 +338,14 @@ func entryValue(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry,
 }
 
 // holdEntry holds one local entry. Other entries keep syncing.
-func holdEntry(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID, code, message string, quiet bool) {
+func holdEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID, code, message string, quiet bool) {
 	h := outgoingHold(p, rule, child, code, message)
 	h.Quiet = quiet
 	p.OpenHold(h)
 }
 
 // outgoingHold returns a hold on a local entry.
-func outgoingHold(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID, code, message string) model.Hold {
+func outgoingHold(p *Planner, rule model.CollectionRule, child crdt.RecordID, code, message string) model.Hold {
 	return model.Hold{Record: child, Field: rule.Field(), Key: p.Shadow.Key, Code: code, Message: message, Outgoing: true}
 }
 
@@ -345,7 +353,7 @@ func outgoingHold(p *plan.Planner, rule model.CollectionRule, child crdt.RecordI
 // sort by it, so it is at least a millisecond after that of the preceding entry of this
 // site. That keeps the source order when a system reports only whole seconds, and when
 // the estimate of its clock changes between two reads.
-func entryTime(p *plan.Planner, l *collectionCtx, c *connectors.Entry) time.Time {
+func entryTime(p *Planner, l *collectionCtx, c *connectors.Entry) time.Time {
 	if millis, ok := formerOriginals(p, l)[c.Key]; ok { // its copies are recognized by that
 		return time.UnixMilli(millis)
 	}
@@ -374,19 +382,19 @@ func entryTime(p *plan.Planner, l *collectionCtx, c *connectors.Entry) time.Time
 }
 
 // IsDeleteComment reports whether an entry is the delete policy's comment, which is never shared.
-func IsDeleteComment(p *plan.Planner, collection connectors.Collection, c *connectors.Entry) bool {
+func IsDeleteComment(p *Planner, collection connectors.Collection, c *connectors.Entry) bool {
 	note := connectors.EntryInput{Body: p.Sys.OnDelete.Comment}
 	return note.Body != "" && collection == connectors.Comments && c.Author.Self && entryMatches(p, collection, c, &note)
 }
 
 // putEntryLink stores a new or changed entry link and charges it to the step's budget.
-func putEntryLink(p *plan.Planner, link *shadow.EntryLink) {
+func putEntryLink(p *Planner, link *shadow.EntryLink) {
 	p.SpendRow()
 	setEntryLink(p, link)
 }
 
 // LocalEntryID returns the ID of the child record for an entry of the local record key. reused means that an earlier entry had its key.
-func LocalEntryID(p *plan.Planner, key connectors.Key, collection connectors.Collection, c *connectors.Entry, reused bool) crdt.RecordID {
+func LocalEntryID(p *Planner, key connectors.Key, collection connectors.Collection, c *connectors.Entry, reused bool) crdt.RecordID {
 	name := c.Key
 	if reused {
 		name += "\x00" + strconv.FormatInt(model.Millis(c.At), 10)
@@ -398,21 +406,21 @@ func LocalEntryID(p *plan.Planner, key connectors.Key, collection connectors.Col
 }
 
 // setEntryLink stores a new or changed entry link.
-func setEntryLink(p *plan.Planner, link *shadow.EntryLink) {
-	p.Entries.Links.Put(*link)
+func setEntryLink(p *Planner, link *shadow.EntryLink) {
+	p.Links.Put(*link)
 	p.Do(plan.PutEntryLink{Parent: p.Shadow.ID, Link: *link})
 }
 
 // unlinkEntry ends an entry link, and marks it as gone.
-func unlinkEntry(p *plan.Planner, link *shadow.EntryLink) {
+func unlinkEntry(p *Planner, link *shadow.EntryLink) {
 	link.Gone = true
-	p.Entries.Links.Unlink(*link)
+	p.Links.Unlink(*link)
 	p.Do(plan.UnlinkEntry{Link: *link})
 }
 
 // addChild indexes an entry that was just emitted.
-func addChild(p *plan.Planner, child crdt.RecordID) {
-	if children := p.Entries.Children; !slices.Contains(children[p.Shadow.ID], child) {
+func addChild(p *Planner, child crdt.RecordID) {
+	if children := p.Children; !slices.Contains(children[p.Shadow.ID], child) {
 		children[p.Shadow.ID] = append(children[p.Shadow.ID], child)
 		p.Do(plan.AddChild{Child: child})
 	}

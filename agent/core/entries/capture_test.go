@@ -11,7 +11,7 @@ import (
 
 // A connector may guess that an entry was merged, and guess otherwise after a restart.
 func TestUnknownOriginDoesNotChangeAnEntryID(t *testing.T) {
-	p := &plan.Planner{Env: &plan.Env{Config: &model.Config{Site: "acme"}}, Context: &plan.Context{}}
+	p := &Planner{Planner: &plan.Planner{Env: &plan.Env{Config: &model.Config{Site: "acme"}}, Context: &plan.Context{}}}
 	id := func(key, from connectors.Key) crdt.RecordID {
 		return LocalEntryID(p, key, connectors.Comments, &connectors.Entry{Key: "1", MergedFrom: from}, false)
 	}

@@ -1,12 +1,11 @@
 package entries
 
 import (
-	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
 )
 
 // isFromUnsharedRecord reports whether a merge has moved c here from a record that this binding does not share.
-func isFromUnsharedRecord(p *plan.Planner, c *connectors.Entry) bool {
-	sh := p.Entries.Carried[c.MergedFrom].Shadow
+func isFromUnsharedRecord(p *Planner, c *connectors.Entry) bool {
+	sh := p.Carried[c.MergedFrom].Shadow
 	return c.MergedFrom != "" && (sh == nil || sh.IsFollower() || sh.State().IsOutOfScope() || sh.State().IsRestricted())
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
@@ -17,7 +16,7 @@ const hiddenEntries = "the system does not return all entries to Entente's accou
 // Compare returns the entries in which a read differs from the pact. Entry links only pair the entries, whose
 // contents it then compares. It leaves out the local entries that the binding does not send, and the files that stand
 // in for long texts. t must be a dry run.
-func Compare(p *plan.Planner) (out []verified.Difference) {
+func Compare(p *Planner) (out []verified.Difference) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		l := loadCollection(p, rule)
 		shared := loadEntries(p, rule)
@@ -47,7 +46,7 @@ func Compare(p *plan.Planner) (out []verified.Difference) {
 
 // comparison holds the state of Compare for one collection.
 type comparison struct {
-	p        *plan.Planner
+	p        *Planner
 	l        *collectionCtx
 	unpaired map[string]*connectors.Entry // by local key
 	found    []verified.Difference
@@ -69,7 +68,7 @@ func (c *comparison) add(child crdt.RecordID, d verified.Difference) {
 // compareShared compares an entry of the pact with its local entry, if it has one.
 func (c *comparison) compareShared(e *entry) {
 	p := c.p
-	link, linked := p.Entries.Links.Of(e.child)
+	link, linked := p.Links.Of(e.child)
 	var local *connectors.Entry
 	if found := c.unpaired[link.Key]; linked && found != nil && !entryKeyReused(&link, found) {
 		local = found
@@ -233,20 +232,20 @@ func (c *comparison) compareUnpaired(local *connectors.Entry) {
 }
 
 // hashesFiles reports whether a file of the record is being downloaded. New comments and their other files may wait for that.
-func hashesFiles(p *plan.Planner) bool {
+func hashesFiles(p *Planner) bool {
 	return slices.ContainsFunc(p.Rec.Attachments(), func(file connectors.Entry) bool {
-		attempts, queued := p.Entries.Transfers[model.ReadFileItem(p.Shadow.Key, file.Key)]
+		attempts, queued := p.Transfers[model.ReadFileItem(p.Shadow.Key, file.Key)]
 		return queued && attempts == 0
 	})
 }
 
 // Distrust makes the next read treat a linked entry as changed, whatever its link says.
-func Distrust(p *plan.Planner, field crdt.Field, key string) {
+func Distrust(p *Planner, field crdt.Field, key string) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		if rule.Field() != field {
 			continue
 		}
-		if link, linked := p.Entries.Links.In(rule.Collection())[key]; linked {
+		if link, linked := p.Links.In(rule.Collection())[key]; linked {
 			link.ObservedDigest = model.Digest(nil) // no entry has it
 			putEntryLink(p, &link)
 			return

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -25,7 +24,7 @@ func (e *entry) asCorrection() *entry {
 }
 
 // shownBy returns e in the form that its copy c has.
-func (e *entry) shownBy(p *plan.Planner, c *connectors.Entry) *entry {
+func (e *entry) shownBy(p *Planner, c *connectors.Entry) *entry {
 	shown := *e
 	shown.attached = lists.Map(lists.Filter(p.Rec.Attachments(), func(file connectors.Entry) bool {
 		return file.Comment != "" && file.Comment == c.Key && file.Author.Self
@@ -54,7 +53,7 @@ func (e *entry) shownBody(rule model.CollectionRule) string {
 }
 
 // mayUpdateCopy reports whether the agent can edit the copy of e, as far as it knows.
-func mayUpdateCopy(p *plan.Planner, collection connectors.Collection, e *entry) bool {
+func mayUpdateCopy(p *Planner, collection connectors.Collection, e *entry) bool {
 	h, _ := p.Hold(e.child, "")
 	refused := collection == connectors.Comments && h.IsRefusal() && h.Code != model.CodeFailed && h.Version == e.version
 	return capabilitiesOf(p, collection).Update && !refused
@@ -67,7 +66,7 @@ type localCopy struct {
 }
 
 // copyOf returns the copy that link names.
-func copyOf(p *plan.Planner, link shadow.EntryLink) localCopy {
+func copyOf(p *Planner, link shadow.EntryLink) localCopy {
 	observed := p.Rec.Children[link.Collection]
 	if at := model.IndexOfEntry(observed, link.Key); at >= 0 && link.ObservedDigest != "" {
 		return localCopy{link, &observed[at]}
@@ -76,11 +75,11 @@ func copyOf(p *plan.Planner, link shadow.EntryLink) localCopy {
 }
 
 // supersededCopies returns the copies that corrections have followed, by entry.
-func supersededCopies(p *plan.Planner, collection connectors.Collection) map[crdt.RecordID][]localCopy {
+func supersededCopies(p *Planner, collection connectors.Collection) map[crdt.RecordID][]localCopy {
 	if collection != connectors.Comments {
 		return nil
 	}
-	links := p.Entries.Links.In(collection)
+	links := p.Links.In(collection)
 	copies := map[crdt.RecordID][]localCopy{}
 	for _, link := range links {
 		if link.Superseded && link.MissingMillis == 0 {

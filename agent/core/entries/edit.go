@@ -21,7 +21,7 @@ import (
 
 // isLocalOriginal reports whether the linked local entry is the original of its child record, as
 // opposed to a copy.
-func isLocalOriginal(p *plan.Planner, link *shadow.EntryLink) bool {
+func isLocalOriginal(p *Planner, link *shadow.EntryLink) bool {
 	if link.AtMillis != 0 {
 		return link.CreatedHere // the ID check would mistake a copy for a lost original whose key it reuses
 	}
@@ -29,7 +29,7 @@ func isLocalOriginal(p *plan.Planner, link *shadow.EntryLink) bool {
 }
 
 // compareEntry captures changes of an entry that is already linked.
-func compareEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, link *shadow.EntryLink) {
+func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, link *shadow.EntryLink) {
 	observed := localDigest(link.Collection, c)
 	original, rebuilding := isLocalOriginal(p, link), p.IsRebuilding()
 	if l.replaced[c.Key] && !link.Gone && !(original && l.excludes(c)) {
@@ -97,7 +97,7 @@ func compareEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connect
 }
 
 // captureEntryChange emits the update or withdrawal of an original entry. e is its shared version.
-func captureEntryChange(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, e *entry, link *shadow.EntryLink) {
+func captureEntryChange(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, e *entry, link *shadow.EntryLink) {
 	rule := l.rule
 	sends, problem := l.sends(c)
 	if e.deleted && e.text("name") == nameWithComment && c.Comment == "" { // a lost store knew its deleted comment
@@ -134,7 +134,7 @@ func captureEntryChange(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *c
 
 // emitEntryUpdate emits the new content of an entry, and undeletes the entry if it was deleted. It
 // reports false if the update is held or not permitted.
-func emitEntryUpdate(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry, e *entry, content map[string]value.Value, changed bool) bool {
+func emitEntryUpdate(p *Planner, rule model.CollectionRule, c *connectors.Entry, e *entry, content map[string]value.Value, changed bool) bool {
 	field, ok := p.Pact.Field(rule.Field())
 	if !ok || !field.MayWrite(p.Config.Site) {
 		return false
@@ -166,7 +166,7 @@ func emitEntryUpdate(p *plan.Planner, rule model.CollectionRule, c *connectors.E
 }
 
 // withContent returns the value of an entry's register with its editable parts replaced.
-func withContent(p *plan.Planner, r *crdt.Register, content map[string]value.Value) value.Value {
+func withContent(p *Planner, r *crdt.Register, content map[string]value.Value) value.Value {
 	whole, _ := p.Readable(r)
 	parts := maps.Clone(content)
 	for _, part := range whole.Keys() {
@@ -180,7 +180,7 @@ func withContent(p *plan.Planner, r *crdt.Register, content map[string]value.Val
 // emitEntryRegister emits an op for a register of an original entry, replacing previous. A version
 // from another site is not used as the base, because no local user has seen it. It reports false if
 // the op is held.
-func emitEntryRegister(p *plan.Planner, previous *crdt.Register, val value.Value, when plan.EditTime) bool {
+func emitEntryRegister(p *Planner, previous *crdt.Register, val value.Value, when plan.EditTime) bool {
 	version := p.VersionOf(previous)
 	if previous.Op.Author.Site != p.Config.Site {
 		version = shadow.Version{}
@@ -193,7 +193,7 @@ func emitEntryRegister(p *plan.Planner, previous *crdt.Register, val value.Value
 
 // entryEditTime returns when an entry was changed or deleted: the time that the system reports, or
 // else an estimate since the previous read of the record.
-func entryEditTime(p *plan.Planner, edited time.Time) plan.EditTime {
+func entryEditTime(p *Planner, edited time.Time) plan.EditTime {
 	switch updated := model.Millis(p.Rec.Updated); {
 	case !edited.IsZero():
 		return plan.EditTime{At: edited, Class: crdt.EvidenceHistory}
@@ -213,7 +213,7 @@ const (
 )
 
 // captureMissingEntries handles linked entries that are no longer in their collection.
-func captureMissingEntries(p *plan.Planner, l *collectionCtx, in *plan.Intent) {
+func captureMissingEntries(p *Planner, l *collectionCtx, in *plan.Intent) {
 	collection := l.collection
 	publicOnly := slices.Contains(p.Rec.PublicOnly, collection)
 	if len(l.entryLinks) == 0 || !capabilitiesOf(p, collection).Complete || slices.Contains(p.Rec.Partial, collection) && !publicOnly {
@@ -264,7 +264,7 @@ func captureMissingEntries(p *plan.Planner, l *collectionCtx, in *plan.Intent) {
 
 // captureMissingEntry treats an entry as deleted once it is missing from two complete reads that
 // started at least wait apart.
-func captureMissingEntry(p *plan.Planner, l *collectionCtx, link *shadow.EntryLink, why cause, wait time.Duration) {
+func captureMissingEntry(p *Planner, l *collectionCtx, link *shadow.EntryLink, why cause, wait time.Duration) {
 	if link.MissingMillis == 0 || link.MissingMillis > p.Now {
 		link.MissingMillis = p.Now
 		putEntryLink(p, link)
@@ -281,7 +281,7 @@ func captureMissingEntry(p *plan.Planner, l *collectionCtx, link *shadow.EntryLi
 }
 
 // captureRemovedEntry withdraws an original that is gone, or records that a copy is.
-func captureRemovedEntry(p *plan.Planner, l *collectionCtx, link *shadow.EntryLink, why cause) {
+func captureRemovedEntry(p *Planner, l *collectionCtx, link *shadow.EntryLink, why cause) {
 	e, ok := loadEntry(p, l.rule, link.Child)
 	link.Gone = true
 	switch {

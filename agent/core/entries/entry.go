@@ -83,7 +83,7 @@ func localDigest(collection connectors.Collection, e *connectors.Entry) string {
 }
 
 // sharedEntryContent is entryContent with the body converted to the pact's markup.
-func sharedEntryContent(p *plan.Planner, rule model.CollectionRule, e *connectors.Entry) map[string]value.Value {
+func sharedEntryContent(p *Planner, rule model.CollectionRule, e *connectors.Entry) map[string]value.Value {
 	shared := *e
 	_, shared.Body = authorAndText(p, rule, e)
 	return entryContent(rule.Collection(), &shared)
@@ -91,9 +91,9 @@ func sharedEntryContent(p *plan.Planner, rule model.CollectionRule, e *connector
 
 // authorAndText returns who has written a local entry, and its text in the pact's markup. If the entry is a copy that is
 // passed on from another sync, the author is the one in its byline, and the text lacks that.
-func authorAndText(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry) (wording.Author, string) {
+func authorAndText(p *Planner, rule model.CollectionRule, c *connectors.Entry) (wording.Author, string) {
 	text := rule.Text(c.Body, c.Format)
-	if p.Entries.Copies[rule.Collection()][c.Key] {
+	if p.Copies[rule.Collection()][c.Key] {
 		if author, rest, found := wording.CutByline(text); found {
 			return author, rest
 		}
@@ -133,7 +133,7 @@ const secondsTolerance = 60
 
 // entryMatches reports whether the local entry c is the result of writing input. It ignores changes to
 // white space, line ends, and the spelling of the binding's markup.
-func entryMatches(p *plan.Planner, collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
+func entryMatches(p *Planner, collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
 	diff := c.Seconds - input.Seconds
 	same := model.TrimText(c.Body) == model.TrimText(input.Body) || slices.ContainsFunc(p.Sys.Binding.Collections(), func(rule model.CollectionRule) bool {
 		return rule.Collection() == collection && (rule.Text(c.Body, c.Format) == rule.Text(input.Body, "") || differsOnlyInURLs(rule, c.Body, input.Body))
@@ -144,8 +144,8 @@ func entryMatches(p *plan.Planner, collection connectors.Collection, c *connecto
 
 // loadEntries returns the pact's entries in one collection of a record, including deleted ones,
 // oldest first.
-func loadEntries(p *plan.Planner, rule model.CollectionRule) []entry {
-	children := p.Entries.Children[p.Shadow.Shared()]
+func loadEntries(p *Planner, rule model.CollectionRule) []entry {
+	children := p.Children[p.Shadow.Shared()]
 	out := mergedEntries(p, rule)
 	out = slices.Grow(append(out, overflowEntries(p, rule)...), len(children))
 	for _, child := range children {
@@ -162,7 +162,7 @@ func loadEntries(p *plan.Planner, rule model.CollectionRule) []entry {
 
 // loadEntry reads one entry. ok is false if it is incomplete, violates the pact, or belongs to
 // another collection or record. For a follower, it is also false unless the followed system wrote the entry.
-func loadEntry(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID) (e entry, ok bool) {
+func loadEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID) (e entry, ok bool) {
 	field, ok := p.Pact.Field(rule.Field())
 	if !ok {
 		return e, false
@@ -236,7 +236,7 @@ const cutoffMargin = 10 * time.Minute
 // CutoffValue returns the value of a cutoff register, which lists the entries that another tool
 // synced before a record was paired: a time in milliseconds, followed by the IDs of the later
 // entries that exist already. The hub stores it, so it survives the loss of the agent's store.
-func CutoffValue(p *plan.Planner, e event.PairCommand) value.Value {
+func CutoffValue(p *Planner, e event.PairCommand) value.Value {
 	if e.SinceMillis != 0 {
 		return value.List(value.Int(e.SinceMillis))
 	}
@@ -259,9 +259,9 @@ func CutoffValue(p *plan.Planner, e event.PairCommand) value.Value {
 }
 
 // mergedEntries returns the entries of the records that were merged into this one.
-func mergedEntries(p *plan.Planner, rule model.CollectionRule) (out []entry) {
-	for _, id := range p.Entries.Merged { // none for a follower, because they would include those of customers
-		for _, child := range p.Entries.Children[id] {
+func mergedEntries(p *Planner, rule model.CollectionRule) (out []entry) {
+	for _, id := range p.Merged { // none for a follower, because they would include those of customers
+		for _, child := range p.Children[id] {
 			if e, ok := loadEntry(p, rule, child); ok && !beforeCutoff(p, id, child, e.atMillis) {
 				out = append(out, e)
 			}
@@ -272,12 +272,12 @@ func mergedEntries(p *plan.Planner, rule model.CollectionRule) (out []entry) {
 
 // skipCarriedEntry reports whether the system moved c here from a record that a user merged into
 // this one, after c was synced as part of that record. An entry that was not synced yet counts as new.
-func skipCarriedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) bool {
+func skipCarriedEntry(p *Planner, l *collectionCtx, c *connectors.Entry) bool {
 	if c.MergedFrom == "" {
 		return false
 	}
 	child := childIDOf(p, l, c)
-	if from, linked := p.Entries.Carried[c.MergedFrom]; linked {
+	if from, linked := p.Carried[c.MergedFrom]; linked {
 		p.Do(plan.DiscoverMerge{Shadow: from.Shadow})
 		synced := from.Linked[plan.EntryKey{Collection: l.collection, Key: c.Key}]
 		if synced || beforeCutoff(p, from.Shadow.ID, child, agentMillis(p, c.At)) {
@@ -292,10 +292,10 @@ func skipCarriedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) bo
 	if !shared || parent == p.Shadow.ID {
 		return false
 	}
-	if _, linked := p.Entries.Links.Of(child); !linked { // the link was lost with a store; without it, the entry would be written back as a copy
+	if _, linked := p.Links.Of(child); !linked { // the link was lost with a store; without it, the entry would be written back as a copy
 		link := l.originalLink(c, child)
 		p.SpendRow()
-		p.Entries.Links.PutChild(link)
+		p.Links.PutChild(link)
 		p.Do(plan.PutEntryLink{Parent: parent, Link: link})
 	}
 	return true
@@ -303,7 +303,7 @@ func skipCarriedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) bo
 
 // Adopt sets the cutoff register of a record that has just got its former link back. In place of IDs, the register has the time up to
 // which the entries of the agent's account are copies, on the system's clock.
-func Adopt(p *plan.Planner, f *shadow.Former) {
+func Adopt(p *Planner, f *shadow.Former) {
 	if len(p.Sys.Binding.Collections()) > 0 {
 		ended := f.EndedMillis + (p.ClockAhead + plan.MinClockCorrection).Milliseconds()
 		p.SetRegister(p.Key(crdt.CutoffField(p.Config.Site, p.System)), value.List(value.Int(f.CutoffMillis), value.Int(ended)))
@@ -311,13 +311,13 @@ func Adopt(p *plan.Planner, f *shadow.Former) {
 }
 
 // isFormerCopy reports whether the agent's account added c before the record was adopted. Its original may not be shared yet.
-func isFormerCopy(p *plan.Planner, c *connectors.Entry) bool {
+func isFormerCopy(p *Planner, c *connectors.Entry) bool {
 	list, ok := loadCutoff(p, p.Shadow.ID)
 	return ok && c.Author.Self && list.Len() == 2 && list.At(1).Kind() == value.KindInt && model.Millis(c.At) <= list.At(1).AsInt()
 }
 
 // loadCutoff returns the value of a record's cutoff register, if it has a valid one.
-func loadCutoff(p *plan.Planner, id crdt.RecordID) (list value.Value, ok bool) {
+func loadCutoff(p *Planner, id crdt.RecordID) (list value.Value, ok bool) {
 	r := p.Desired(p.KeyOf(id, crdt.CutoffField(p.Config.Site, p.System)))
 	if r.IsZero() {
 		return list, false
@@ -327,7 +327,7 @@ func loadCutoff(p *plan.Planner, id crdt.RecordID) (list value.Value, ok bool) {
 }
 
 // beforeCutoff reports whether another tool synced an entry before its record was paired.
-func beforeCutoff(p *plan.Planner, parent, child crdt.RecordID, atMillis int64) bool {
+func beforeCutoff(p *Planner, parent, child crdt.RecordID, atMillis int64) bool {
 	list, ok := loadCutoff(p, parent)
 	if !ok {
 		return false
@@ -364,10 +364,10 @@ func ContentDigest(r *crdt.Register, v value.Value) string {
 }
 
 // ownsEntry reports whether an entry with the given parent belongs in the record's collections.
-func ownsEntry(p *plan.Planner, parent []byte) bool {
-	return len(parent) == len(p.Shadow.ID) && (crdt.RecordID(parent) == p.Shadow.Shared() || slices.Contains(p.Entries.Merged, crdt.RecordID(parent)))
+func ownsEntry(p *Planner, parent []byte) bool {
+	return len(parent) == len(p.Shadow.ID) && (crdt.RecordID(parent) == p.Shadow.Shared() || slices.Contains(p.Merged, crdt.RecordID(parent)))
 }
 
-func capabilitiesOf(p *plan.Planner, collection connectors.Collection) connectors.CollectionCapabilities {
+func capabilitiesOf(p *Planner, collection connectors.Collection) connectors.CollectionCapabilities {
 	return p.Sys.Capabilities.Collections[collection]
 }

@@ -101,7 +101,7 @@ func FullText(cfg *model.Config, system string, rec *connectors.Record, attachme
 
 // captureFullTexts withdraws the files of texts that were changed or withdrawn and, unless the record is
 // paused, emits those of the shared texts.
-func captureFullTexts(p *plan.Planner, in *plan.Intent, attachments *collectionCtx) {
+func captureFullTexts(p *Planner, in *plan.Intent, attachments *collectionCtx) {
 	if attachments == nil {
 		return
 	}
@@ -132,13 +132,13 @@ func mayCarry(view *pact.Pact, files, text crdt.Field) bool {
 }
 
 // isSourceUnread reports whether the read lacks the source of the file with a name, although that may still exist.
-func isSourceUnread(p *plan.Planner, name string) bool {
+func isSourceUnread(p *Planner, name string) bool {
 	for _, f := range p.Sys.Binding.Fields() {
 		if _, read := p.Observed(f); !read && strings.HasPrefix(name, namePrefix(fieldSource(f))) {
 			return true
 		}
 	}
-	links := p.Entries.Links.In(connectors.Comments)
+	links := p.Links.In(connectors.Comments)
 	for _, key := range lists.SortedKeys(links) {
 		if !links[key].Gone && strings.HasPrefix(name, namePrefix(commentSource(key))) {
 			return model.IndexOfEntry(p.Rec.Comments(), key) < 0
@@ -149,9 +149,9 @@ func isSourceUnread(p *plan.Planner, name string) bool {
 
 // isBeginningShared reports whether the pact has the beginning of the text as it was just read. Whatever keeps
 // the text from being sent, such as a filter, a brake or a debounce time, thus keeps its file too.
-func isBeginningShared(p *plan.Planner, full *fullText) bool {
+func isBeginningShared(p *Planner, full *fullText) bool {
 	if c := full.comment; c != nil {
-		link, linked := p.Entries.Links.In(connectors.Comments)[c.Key]
+		link, linked := p.Links.In(connectors.Comments)[c.Key]
 		if !linked || !isLocalOriginal(p, &link) || link.ObservedDigest != localDigest(connectors.Comments, c) {
 			return false
 		}
@@ -171,7 +171,7 @@ func isBeginningShared(p *plan.Planner, full *fullText) bool {
 
 // relinkFullText links e if it is the file of a local text whose link was lost with a store, and reports
 // whether it did. The file must not be written to the system as a copy.
-func relinkFullText(p *plan.Planner, e *entry) bool {
+func relinkFullText(p *Planner, e *entry) bool {
 	key := fullTextKey + e.text("name")
 	if !textFileName.MatchString(e.text("name")) || p.EntryID(p.Shadow.Key, connectors.Attachments, key) != e.child {
 		return false
@@ -182,7 +182,7 @@ func relinkFullText(p *plan.Planner, e *entry) bool {
 }
 
 // DerivedIDs returns the IDs of the entries that stand in for the record's long texts, whether they are to be sent or written.
-func DerivedIDs(p *plan.Planner) (ids []crdt.RecordID) {
+func DerivedIDs(p *Planner) (ids []crdt.RecordID) {
 	rule := RuleOf(p.Sys.Binding, connectors.Attachments)
 	if rule == nil {
 		return nil

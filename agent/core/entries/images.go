@@ -38,7 +38,7 @@ func looksLikeFileName(name string) bool {
 
 // markCommentsMissingImages runs after a write has added an attachment. It schedules an update of
 // the copied comments that display the attachment but were written before it.
-func markCommentsMissingImages(p *plan.Planner, in *plan.Intent) {
+func markCommentsMissingImages(p *Planner, in *plan.Intent) {
 	if in.Collection != connectors.Attachments || !capabilitiesOf(p, connectors.Comments).Update {
 		return
 	}
@@ -46,7 +46,7 @@ func markCommentsMissingImages(p *plan.Planner, in *plan.Intent) {
 	if rule == nil {
 		return
 	}
-	links := p.Entries.Links.In(connectors.Comments)
+	links := p.Links.In(connectors.Comments)
 	for _, c := range p.Rec.Comments() {
 		link, linked := links[c.Key]
 		if !linked || link.Duplicate || link.Superseded || isLocalOriginal(p, &link) {

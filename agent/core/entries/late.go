@@ -13,7 +13,7 @@ import (
 )
 
 // unconfirmedAdds returns [plan.Intent.Adds] for all unconfirmed writes of the record.
-func unconfirmedAdds(p *plan.Planner, collection connectors.Collection) (adds []*plan.Intent) {
+func unconfirmedAdds(p *Planner, collection connectors.Collection) (adds []*plan.Intent) {
 	for _, late := range p.Unconfirmed() {
 		adds = append(adds, late.Adds(collection)...)
 	}
@@ -22,7 +22,7 @@ func unconfirmedAdds(p *plan.Planner, collection connectors.Collection) (adds []
 
 // findLateAdd returns the unconfirmed write that added c, or nil. Equal content is preferred to
 // a match by correlation key or by enclosed text.
-func findLateAdd(p *plan.Planner, collection connectors.Collection, c *connectors.Entry) (match *plan.Intent) {
+func findLateAdd(p *Planner, collection connectors.Collection, c *connectors.Entry) (match *plan.Intent) {
 	for _, late := range unconfirmedAdds(p, collection) {
 		isOwnWrite := slices.Contains(p.Unconfirmed(), late) // otherwise it is a file, which may have the key of its comment
 		other := isOwnWrite && c.Correlation != "" && c.Correlation != p.Correlation(p.Pact, late.Child)
@@ -41,7 +41,7 @@ func findLateAdd(p *plan.Planner, collection connectors.Collection, c *connector
 
 // addedEarlier reports whether c has the content of an unconfirmed write and not that of the open
 // write.
-func addedEarlier(p *plan.Planner, in *plan.Intent, c *connectors.Entry) bool {
+func addedEarlier(p *Planner, in *plan.Intent, c *connectors.Entry) bool {
 	late := findLateAdd(p, in.Collection, c)
 	return late != nil && entryMatches(p, in.Collection, c, &late.Entry) && !entryMatches(p, in.Collection, c, &in.Entry)
 }
@@ -49,7 +49,7 @@ func addedEarlier(p *plan.Planner, in *plan.Intent, c *connectors.Entry) bool {
 // captureLateEntry handles an unlinked entry that an unconfirmed write added, and reports whether c
 // is one. It becomes the copy of its child record, or a duplicate if there is a copy already. in is
 // the open write of the record, or nil.
-func captureLateEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) bool {
+func captureLateEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) bool {
 	late := findLateAdd(p, l.collection, c)
 	if late == nil {
 		return false
@@ -60,7 +60,7 @@ func captureLateEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *con
 	if len(late.Files) == 0 && slices.Contains(p.Unconfirmed(), late) { // a write of several entries stays until it expires
 		p.DropUnconfirmed(late)
 	}
-	link, linked := p.Entries.Links.Of(late.Child)
+	link, linked := p.Links.Of(late.Child)
 	corrects := strings.Contains(late.Entry.Body, wording.Correction) && link.SharedDigest != late.ContentDigest
 	if !linked || link.Key == "" || corrects {
 		linkEntry(p, l, c, late.Child, late.ContentDigest)
@@ -71,13 +71,13 @@ func captureLateEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *con
 }
 
 // markDuplicateEntry links c to a child record that no pact has, so that it is never shared.
-func markDuplicateEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) {
+func markDuplicateEntry(p *Planner, l *collectionCtx, c *connectors.Entry) {
 	link := shadow.EntryLink{
 		Collection: l.collection, Key: c.Key, Child: childIDOf(p, l, c), Duplicate: true,
 		ObservedDigest: localDigest(l.collection, c), AtMillis: model.Millis(c.At),
 	}
-	p.Duplicates = append(p.Duplicates, link)
-	plan.ReportLateWrite(p, p.Shadow.ID, l.field, "a late write added the duplicate entry "+c.Key)
+	p.duplicates = append(p.duplicates, link)
+	plan.ReportLateWrite(p.Planner, p.Shadow.ID, l.field, "a late write added the duplicate entry "+c.Key)
 	putEntryLink(p, &link)
 }
 
@@ -85,7 +85,7 @@ func markDuplicateEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) 
 // agent may have added it: the collection has an ambiguous write whose content the system may have
 // rewritten, or the entry repeats the copy of an entry from another site. It reports whether c is
 // held.
-func holdPossibleCopy(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (held bool) {
+func holdPossibleCopy(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (held bool) {
 	if !c.Author.Self {
 		return false
 	}
@@ -106,10 +106,10 @@ func holdPossibleCopy(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *con
 }
 
 // RemoveDuplicateEntry starts the delete of one duplicate entry, and reports whether it did. It
-// opens a hold for each one that the connector cannot delete.
-func RemoveDuplicateEntry(p *plan.Planner) (opened bool) {
-	for i := range p.Duplicates {
-		link := &p.Duplicates[i]
+// opens a hold for each duplicate that the connector cannot delete. duplicates is the result of [Capture].
+func RemoveDuplicateEntry(p *Planner, duplicates []shadow.EntryLink) (opened bool) {
+	for i := range duplicates {
+		link := &duplicates[i]
 		_, held := p.Hold(link.Child, "")
 		if held {
 			continue
@@ -126,19 +126,19 @@ func RemoveDuplicateEntry(p *plan.Planner) (opened bool) {
 	return false
 }
 
-func holdDuplicateEntry(p *plan.Planner, key connectors.Key, link *shadow.EntryLink, reason string) {
+func holdDuplicateEntry(p *Planner, key connectors.Key, link *shadow.EntryLink, reason string) {
 	p.OpenHold(DuplicateHold(link.Child, key, "entry "+link.Key+" in "+string(link.Collection), reason))
 }
 
 // undoLateEntryUpdate handles a copy whose content an unconfirmed update set back, and reports
 // whether c is one. Reconcile then writes the current content again.
-func undoLateEntryUpdate(p *plan.Planner, field crdt.Field, c *connectors.Entry, link *shadow.EntryLink) bool {
+func undoLateEntryUpdate(p *Planner, field crdt.Field, c *connectors.Entry, link *shadow.EntryLink) bool {
 	for _, late := range p.Unconfirmed() {
 		if late.Kind != connectors.WriteUpdateEntry || late.Child != link.Child || !entryMatches(p, link.Collection, c, &late.Entry) {
 			continue
 		}
 		p.DropUnconfirmed(late)
-		plan.ReportLateWrite(p, p.Shadow.ID, field, "a late write changed entry "+c.Key)
+		plan.ReportLateWrite(p.Planner, p.Shadow.ID, field, "a late write changed entry "+c.Key)
 		link.ObservedDigest, link.SharedDigest = localDigest(link.Collection, c), late.ContentDigest
 		putEntryLink(p, link)
 		return true

@@ -34,7 +34,7 @@ func enclosesEntry(collection connectors.Collection, c *connectors.Entry, input 
 
 // findEnclosedEntry returns the unlinked entry of another site with the longest text that c
 // contains, or nil. It finds the copies that were written before a store was lost.
-func findEnclosedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
+func findEnclosedEntry(p *Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
 	if !p.Self.IsRecovered() || !IsKeylessOwnComment(l.collection, c) {
 		return nil
 	}
@@ -53,7 +53,7 @@ func findEnclosedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, u
 
 // findFormerOriginal is like findEnclosedEntry for a copy from an earlier sync, whose byline may have had another form. It compares only
 // letters and digits, because the copy has been converted to the system's markup.
-func findFormerOriginal(p *plan.Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
+func findFormerOriginal(p *Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
 	if len(unlinked) == 0 || !isFormerCopy(p, c) {
 		return nil
 	}
@@ -68,12 +68,12 @@ func findFormerOriginal(p *plan.Planner, l *collectionCtx, c *connectors.Entry, 
 }
 
 // isOutdatedFormerCopy reports whether an earlier sync has added c as the copy of e, which was edited or deleted afterward.
-func isOutdatedFormerCopy(p *plan.Planner, l *collectionCtx, c *connectors.Entry, e *entry) bool {
-	if len(p.Entries.Former.Copies) == 0 || l.collection != connectors.Comments {
+func isOutdatedFormerCopy(p *Planner, l *collectionCtx, c *connectors.Entry, e *entry) bool {
+	if len(p.Former.Copies) == 0 || l.collection != connectors.Comments {
 		return false
 	}
 	link := shadow.EntryLink{Key: c.Key, OriginalMillis: e.atMillis, SharedDigest: e.digest()}
-	return link.HadOtherContent(p.Entries.Former.Copies)
+	return link.HadOtherContent(p.Former.Copies)
 }
 
 func wordsOf(text string) string {
@@ -82,7 +82,7 @@ func wordsOf(text string) string {
 
 // addedAfterDeletion reports whether c was added after e was deleted. If c were linked as a copy of
 // e, it would be deleted too.
-func addedAfterDeletion(p *plan.Planner, l *collectionCtx, c *connectors.Entry, e *entry) bool {
+func addedAfterDeletion(p *Planner, l *collectionCtx, c *connectors.Entry, e *entry) bool {
 	if !e.deleted {
 		return false
 	}
@@ -99,7 +99,7 @@ const MaxOrphanTimeDiff = time.Minute
 
 // adoptOrphans links orphans to the matching local entries, even if those have become internal. in
 // is the record's open intent, or nil.
-func adoptOrphans(p *plan.Planner, l *collectionCtx, in *plan.Intent) {
+func adoptOrphans(p *Planner, l *collectionCtx, in *plan.Intent) {
 	st := p.State
 	// Without the recovery key, a new store derives other IDs for the same entries. So does a peer.
 	if len(p.Pact.Key)+len(p.Sys.Peers) == 0 && !st.LinksUnreadable {
@@ -126,7 +126,7 @@ func adoptOrphans(p *plan.Planner, l *collectionCtx, in *plan.Intent) {
 
 // adoptOrphan links e, unless it is linked, to the first unlinked entry of sameContent. Author and
 // time must match too, unless an old link shows that e was a local original.
-func adoptOrphan(p *plan.Planner, l *collectionCtx, e *entry, sameContent []*connectors.Entry, wasOriginal, storeLost bool) {
+func adoptOrphan(p *Planner, l *collectionCtx, e *entry, sameContent []*connectors.Entry, wasOriginal, storeLost bool) {
 	at := slices.IndexFunc(sameContent, func(c *connectors.Entry) bool {
 		diff := c.At.Add(-p.ClockAhead).Sub(time.UnixMilli(e.atMillis)).Abs()
 		return l.isUnlinked(c) && (wasOriginal || storeLost && c.Author.Name == e.author.Name && diff <= MaxOrphanTimeDiff)
@@ -134,7 +134,7 @@ func adoptOrphan(p *plan.Planner, l *collectionCtx, e *entry, sameContent []*con
 	if at < 0 {
 		return
 	}
-	if _, linked := p.Entries.Links.Of(e.child); linked {
+	if _, linked := p.Links.Of(e.child); linked {
 		return
 	}
 	link := l.originalLink(sameContent[at], e.child)
@@ -145,7 +145,7 @@ func adoptOrphan(p *plan.Planner, l *collectionCtx, e *entry, sameContent []*con
 // unsentEntries classifies the unlinked entries that users wrote. shared has the IDs of those that
 // are already shared under their current keys. unsent has the others by content digest. An internal
 // entry is also listed, last, under the digest that it would have if it were public.
-func unsentEntries(p *plan.Planner, l *collectionCtx) (unsent map[string][]*connectors.Entry, shared map[crdt.RecordID]bool) {
+func unsentEntries(p *Planner, l *collectionCtx) (unsent map[string][]*connectors.Entry, shared map[crdt.RecordID]bool) {
 	unsent, shared = map[string][]*connectors.Entry{}, map[crdt.RecordID]bool{}
 	var internal []*connectors.Entry
 	for i := range l.observed {
@@ -173,7 +173,7 @@ func unsentEntries(p *plan.Planner, l *collectionCtx) (unsent map[string][]*conn
 
 // mayBeUnreadLocalFile reports whether a shared file of this site may be a local file that is still
 // queued for reading.
-func mayBeUnreadLocalFile(p *plan.Planner, e *entry) bool {
+func mayBeUnreadLocalFile(p *Planner, e *entry) bool {
 	return e.site == p.Config.Site && slices.ContainsFunc(p.Rec.Attachments(), func(c connectors.Entry) bool {
 		return sanitizeFileName(c.Name) == e.text("name") && isTransferring(p, model.ReadFileItem(p.Shadow.Key, c.Key))
 	})

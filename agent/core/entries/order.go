@@ -2,19 +2,18 @@ package entries
 
 import (
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
 )
 
 // retryEarlierComments keeps the order of comments if the system has refused one before e, and reports whether e must
 // wait. It overtakes that comment only once the hold alerts, and after one more attempt. If e is then refused as well,
 // the cause is not the earlier comment's text, so e waits until that is written or skipped.
-func retryEarlierComments(p *plan.Planner, rule model.CollectionRule, e *entry) (wait bool) {
+func retryEarlierComments(p *Planner, rule model.CollectionRule, e *entry) (wait bool) {
 	if rule.Collection() != connectors.Comments {
 		return false
 	}
 	own, _ := p.Hold(e.child, "")
-	for _, h := range p.Entries.Refused {
+	for _, h := range p.Refused {
 		if h, _ = p.Hold(h.Record, h.Field); !h.IsRefusal() || h.Refusal.Due || !holdsEarlierComment(p, rule, &h, e) { // this stage may have changed it
 			continue
 		}
@@ -29,7 +28,7 @@ func retryEarlierComments(p *plan.Planner, rule model.CollectionRule, e *entry) 
 }
 
 // holdsEarlierComment reports whether the refusal h is that of a comment before e, which is still to be written.
-func holdsEarlierComment(p *plan.Planner, rule model.CollectionRule, h *model.Hold, e *entry) bool {
+func holdsEarlierComment(p *Planner, rule model.CollectionRule, h *model.Hold, e *entry) bool {
 	earlier, ok := loadEntry(p, rule, h.Record)
 	if !ok || earlier.deleted || earlier.atMillis >= e.atMillis || h.Code == model.CodeEntryNotRemoved {
 		return false
@@ -38,7 +37,7 @@ func holdsEarlierComment(p *plan.Planner, rule model.CollectionRule, h *model.Ho
 }
 
 // retryIfOlder retries a refused comment unless it was attempted since a time, and reports whether a retry will follow.
-func retryIfOlder(p *plan.Planner, h model.Hold, atMillis int64) bool {
+func retryIfOlder(p *Planner, h model.Hold, atMillis int64) bool {
 	attempted, deadline := h.Refusal.LastMillis, p.Now
 	for _, in := range p.Unconfirmed() { // the hold of an ambiguous write opens later, and the write may still take effect
 		if in.Child == h.Record && h.Code == model.CodeFailed {

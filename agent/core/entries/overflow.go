@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -26,13 +25,13 @@ const (
 
 func isOverflow(child crdt.RecordID) bool { return bytes.HasPrefix(child[:], []byte(overflowTag)) }
 
-func overflowPrefix(p *plan.Planner, source string) string {
+func overflowPrefix(p *Planner, source string) string {
 	sum := sha256.Sum256(append(p.Shadow.ID[:], source...))
 	return (overflowTag + string(sum[:]))[:overflowIDBytes]
 }
 
 // overflowEntry returns the entry for the file of a text. from is the text's comment, or describes its field.
-func overflowEntry(p *plan.Planner, source, text string, from entry) entry {
+func overflowEntry(p *Planner, source, text string, from entry) entry {
 	file := textFile(source, text)
 	file.Internal = from.internal()
 	from.content, from.overflow = entryContent(connectors.Attachments, &file), text
@@ -42,7 +41,7 @@ func overflowEntry(p *plan.Planner, source, text string, from entry) entry {
 
 // overflowEntries returns the entries of the files that a record should have for its shortened texts, and
 // deleted entries for those that it has but should not.
-func overflowEntries(p *plan.Planner, rule model.CollectionRule) []entry {
+func overflowEntries(p *Planner, rule model.CollectionRule) []entry {
 	caps := capabilitiesOf(p, connectors.Attachments)
 	field, bound := p.Pact.Field(rule.Field())
 	if rule.Collection() != connectors.Attachments || !caps.Add || !bound || p.Rec == nil {
@@ -66,11 +65,11 @@ func overflowEntries(p *plan.Planner, rule model.CollectionRule) []entry {
 }
 
 // writtenOverflows returns the IDs of the entries whose files are in the read.
-func writtenOverflows(p *plan.Planner) (ids []crdt.RecordID) {
+func writtenOverflows(p *Planner) (ids []crdt.RecordID) {
 	if !slices.ContainsFunc(p.Rec.Attachments(), func(c connectors.Entry) bool { return textFileName.MatchString(c.Name) }) {
 		return nil
 	}
-	links := p.Entries.Links.In(connectors.Attachments)
+	links := p.Links.In(connectors.Attachments)
 	for _, c := range p.Rec.Attachments() {
 		if link, linked := links[c.Key]; linked && isOverflow(link.Child) {
 			ids = append(ids, link.Child)
@@ -80,7 +79,7 @@ func writtenOverflows(p *plan.Planner) (ids []crdt.RecordID) {
 }
 
 // commentOverflows returns the entries for the copies of comments that are shortened.
-func commentOverflows(p *plan.Planner, written []crdt.RecordID) (out []entry) {
+func commentOverflows(p *Planner, written []crdt.RecordID) (out []entry) {
 	var marked []string // a format may escape the mark's parentheses
 	for _, c := range p.Rec.Comments() {
 		if c.Author.Self && strings.Contains(c.Body, strings.Trim(model.ShortenedMark, "()")) {
@@ -92,7 +91,7 @@ func commentOverflows(p *plan.Planner, written []crdt.RecordID) (out []entry) {
 	if !ok || len(marked)+len(written) == 0 {
 		return nil
 	}
-	links := p.Entries.Links.In(connectors.Comments)
+	links := p.Links.In(connectors.Comments)
 	for _, key := range lists.SortedKeys(links) {
 		link := links[key]
 		source := commentSource(link.Child.String())
@@ -116,7 +115,7 @@ func commentOverflows(p *plan.Planner, written []crdt.RecordID) (out []entry) {
 }
 
 // fieldOverflows returns the entries for the fields that are shortened.
-func fieldOverflows(p *plan.Planner) (out []entry) {
+func fieldOverflows(p *Planner) (out []entry) {
 	b := p.BindingOf(p.System)
 	long, ok := b.(model.LongTextBinding)
 	for i := 0; ok && i < len(b.Fields()); i++ {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -31,9 +30,9 @@ func entryKeyReused(link *shadow.EntryLink, c *connectors.Entry) bool {
 
 // eachEntryLink calls fn for the entry links of a record's collections in key order, with the
 // observed entry or nil.
-func eachEntryLink(p *plan.Planner, fn func(*collectionCtx, *shadow.EntryLink, *connectors.Entry)) {
+func eachEntryLink(p *Planner, fn func(*collectionCtx, *shadow.EntryLink, *connectors.Entry)) {
 	for _, rule := range p.Sys.Binding.Collections() {
-		entryLinks := p.Entries.Links.In(rule.Collection())
+		entryLinks := p.Links.In(rule.Collection())
 		observed := slices.Clone(p.Rec.Children[rule.Collection()]) // cloned: a stored hash may belong to the key's previous file
 		if rule.Collection() == connectors.Attachments {
 			fillFileSums(p, observed)
@@ -55,7 +54,7 @@ func eachEntryLink(p *plan.Planner, fn func(*collectionCtx, *shadow.EntryLink, *
 }
 
 // CollectionsDiffer reports whether a linked entry is missing, has changed or has reappeared.
-func CollectionsDiffer(p *plan.Planner) (differ bool) {
+func CollectionsDiffer(p *Planner) (differ bool) {
 	eachEntryLink(p, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) {
 		differ = differ || c == nil || link.Gone || link.ObservedDigest != "" && link.ObservedDigest != localDigest(link.Collection, c)
 	})
@@ -68,7 +67,7 @@ func CollectionsDiffer(p *plan.Planner) (differ bool) {
 //
 // more reports that only one batch was done and another read is queued. The caller must not process
 // the record further.
-func RelinkEntries(p *plan.Planner, discard bool) (more bool) {
+func RelinkEntries(p *Planner, discard bool) (more bool) {
 	changed := 0
 	eachEntryLink(p, func(l *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) {
 		if more = changed == maxEntryRelinks; more {
@@ -85,7 +84,7 @@ func RelinkEntries(p *plan.Planner, discard bool) (more bool) {
 		switch sends, _ := l.rule.Sends(*c); {
 		case link.ObservedDigest == observed && !link.Gone:
 		case !link.CreatedHere:
-			if current, linked := p.Entries.Links.Of(link.Child); linked && current.Key != link.Key && linkedEntry(l.observed, &current) != nil {
+			if current, linked := p.Links.Of(link.Child); linked && current.Key != link.Key && linkedEntry(l.observed, &current) != nil {
 				return // the entry has a newer copy
 			}
 			link.ObservedDigest, link.SharedDigest, link.Gone, link.MissingMillis = observed, "", false, 0
@@ -95,7 +94,7 @@ func RelinkEntries(p *plan.Planner, discard bool) (more bool) {
 		}
 		if *link != was {
 			changed++
-		} else if current, _ := p.Entries.Links.Of(link.Child); current == was {
+		} else if current, _ := p.Links.Of(link.Child); current == was {
 			return
 		}
 		setEntryLink(p, link)
@@ -108,7 +107,7 @@ func RelinkEntries(p *plan.Planner, discard bool) (more bool) {
 
 // MoveCollections calls RelinkEntries for a record under a new key, and then moves its file hashes
 // and holds. more is as for RelinkEntries.
-func MoveCollections(p *plan.Planner) (more bool) {
+func MoveCollections(p *Planner) (more bool) {
 	if RelinkEntries(p, false) {
 		return true
 	}
@@ -122,7 +121,7 @@ func MoveCollections(p *plan.Planner) (more bool) {
 
 // relinkByContent moves the link of a missing entry to an unlinked entry with the same content, or
 // else deletes it.
-func relinkByContent(p *plan.Planner, l *collectionCtx, link shadow.EntryLink) {
+func relinkByContent(p *Planner, l *collectionCtx, link shadow.EntryLink) {
 	old := link
 	if old.AtMillis == 0 {
 		old.AtMillis = -1 // any later entry with this key is a different one
@@ -153,13 +152,13 @@ func relinkByContent(p *plan.Planner, l *collectionCtx, link shadow.EntryLink) {
 
 // UnlinkMissingCopies unlinks the copies of entries that the system no longer has. The agent may
 // have deleted them itself, so they are written again if their originals exist.
-func UnlinkMissingCopies(p *plan.Planner) {
+func UnlinkMissingCopies(p *Planner) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		collection := rule.Collection()
 		if !capabilitiesOf(p, collection).Complete || slices.Contains(p.Rec.Partial, collection) {
 			continue
 		}
-		entryLinks := p.Entries.Links.In(collection)
+		entryLinks := p.Links.In(collection)
 		for _, observed := range p.Rec.Children[collection] {
 			delete(entryLinks, observed.Key)
 		}

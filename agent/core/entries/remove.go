@@ -26,7 +26,7 @@ const rejectedPrefix = "system."
 
 // exposesWithdrawn reports whether the copy c shows something that e no longer does. c is nil if the
 // read lacks the copy.
-func exposesWithdrawn(p *plan.Planner, rule model.CollectionRule, e *entry, link *shadow.EntryLink, c *connectors.Entry) bool {
+func exposesWithdrawn(p *Planner, rule model.CollectionRule, e *entry, link *shadow.EntryLink, c *connectors.Entry) bool {
 	switch {
 	case link.SharedDigest == digestWithdrawn:
 		return false
@@ -41,12 +41,12 @@ func exposesWithdrawn(p *plan.Planner, rule model.CollectionRule, e *entry, link
 }
 
 // exposingCopies returns those of the copies of e for which exposesWithdrawn is true.
-func exposingCopies(p *plan.Planner, rule model.CollectionRule, e *entry, copies []localCopy) []localCopy {
+func exposingCopies(p *Planner, rule model.CollectionRule, e *entry, copies []localCopy) []localCopy {
 	return lists.Without(copies, func(c localCopy) bool { return !exposesWithdrawn(p, rule, e, &c.link, c.entry) })
 }
 
 // bringsNewWords reports whether e has words that its newest copy c lacks, other than in place of a secret.
-func bringsNewWords(p *plan.Planner, rule model.CollectionRule, e *entry, c localCopy) bool {
+func bringsNewWords(p *Planner, rule model.CollectionRule, e *entry, c localCopy) bool {
 	if e.deleted || c.entry == nil || c.link.SharedDigest == e.digest() {
 		return false
 	}
@@ -55,13 +55,13 @@ func bringsNewWords(p *plan.Planner, rule model.CollectionRule, e *entry, c loca
 }
 
 // editOf classifies the change that makes the copy c show e.
-func editOf(p *plan.Planner, rule model.CollectionRule, e *entry, c *connectors.Entry) plan.TextEdit {
+func editOf(p *Planner, rule model.CollectionRule, e *entry, c *connectors.Entry) plan.TextEdit {
 	return plan.CompareTexts(rule.Text(c.Body, c.Format), rule.Text(entryInputOf(rule, e.shownBy(p, c)).Body, ""))
 }
 
 // removals returns the writes that can take withdrawn content out of the copy c, best first. The copy of
 // a live entry is added again after its delete.
-func removals(p *plan.Planner, rule model.CollectionRule, e *entry, c *connectors.Entry) (writes []connectors.Write) {
+func removals(p *Planner, rule model.CollectionRule, e *entry, c *connectors.Entry) (writes []connectors.Write) {
 	caps := capabilitiesOf(p, rule.Collection())
 	w := connectors.Write{Key: p.Rec.Key, Collection: rule.Collection(), Entry: entryInputOf(rule, e.shownBy(p, c))}
 	w.Entry.Key, w.Entry.Internal = c.Key, c.Internal || e.internal() && !e.deleted
@@ -88,7 +88,7 @@ func removals(p *plan.Planner, rule model.CollectionRule, e *entry, c *connector
 
 // removeWithdrawn starts the next write that takes withdrawn content out of the exposed copies, and reports
 // whether it did. If there is none, it holds them and reports that to the author. newest is the entry's linked copy.
-func removeWithdrawn(p *plan.Planner, rule model.CollectionRule, e *entry, exposed []localCopy, newest localCopy) (started bool) {
+func removeWithdrawn(p *Planner, rule model.CollectionRule, e *entry, exposed []localCopy, newest localCopy) (started bool) {
 	c := exposed[0].entry
 	old, held := p.Hold(e.child, "")
 	_, changedHere := p.Hold(e.child, rule.Field())
@@ -131,7 +131,7 @@ func removeWithdrawn(p *plan.Planner, rule model.CollectionRule, e *entry, expos
 }
 
 // holdCopy opens the hold h for the copy c, which may be nil, and reports it to the author.
-func holdCopy(p *plan.Planner, rule model.CollectionRule, e *entry, c *connectors.Entry, h model.Hold) {
+func holdCopy(p *Planner, rule model.CollectionRule, e *entry, c *connectors.Entry, h model.Hold) {
 	if h.Subject = rule.Field(); c != nil {
 		h.Value = c.Name
 	}
@@ -151,7 +151,7 @@ func notRemovedMessage(copies []localCopy, atMillis int64, reason string) string
 }
 
 // reportCopy publishes whether this system's copy of e keeps withdrawn content.
-func reportCopy(p *plan.Planner, rule model.CollectionRule, e *entry, keeps bool) {
+func reportCopy(p *Planner, rule model.CollectionRule, e *entry, keeps bool) {
 	if isOverflow(e.child) || p.Shadow.IsFollower() { // no other site knows of this copy
 		return
 	}
@@ -179,10 +179,10 @@ func IsCopyReport(f crdt.Field) bool {
 
 // ReceiveCopyReport opens or closes the hold for the report at key, if system has the entry's original
 // in the record sh. A report is untrusted, so only its presence counts.
-func ReceiveCopyReport(p *plan.Planner, key crdt.Key) {
+func ReceiveCopyReport(p *Planner, key crdt.Key) {
 	r := p.Desired(key)
 	content := p.Desired(key.Sibling(pact.FieldEntry))
-	link, linked := p.Entries.Links.Of(key.Record)
+	link, linked := p.Links.Of(key.Record)
 	report, unreadable := p.Open(&r.Op)
 	if unreadable != nil || report.IsNull() || p.Pact.CheckFeedOp(&r.Op) != "" || !p.IsOwnAuthor(content.Op.Author) || linked && !link.CreatedHere {
 		p.CloseHold(key.Record, key.Field)
@@ -209,11 +209,11 @@ func collectionField(view *pact.Pact, key crdt.Key) crdt.Field {
 }
 
 // recoverCopyReports opens the holds for the reports that a rebuilt store received before the record's link.
-func recoverCopyReports(p *plan.Planner, rule model.CollectionRule) {
+func recoverCopyReports(p *Planner, rule model.CollectionRule) {
 	if !p.IsRebuilding() {
 		return
 	}
-	for _, child := range p.Entries.Children[p.Shadow.ID] {
+	for _, child := range p.Children[p.Shadow.ID] {
 		for _, f := range p.Registers(p.ChildKey(rule.Field(), child, "")).Received.Fields(IsCopyReport) {
 			ReceiveCopyReport(p, p.ChildKey(rule.Field(), child, f))
 		}

@@ -23,11 +23,11 @@ const UnreadableBytes = -1
 const sameRequest = 2 * time.Second
 
 // isLoose reports whether an unlinked file is subject to the rules for loose files.
-func isLoose(p *plan.Planner, file *connectors.Entry) bool {
+func isLoose(p *Planner, file *connectors.Entry) bool {
 	if !file.Loose || fileSum(p, file.Key).Comment != "" {
 		return false
 	}
-	isPassedOn := p.Entries.Copies[connectors.Attachments][file.Key]
+	isPassedOn := p.Copies[connectors.Attachments][file.Key]
 	isTrial := file.Author.Self && strings.HasPrefix(file.Name, connectors.TrialText)
 	cameWithRecord := isSamePerson(file.Author, p.Rec.CreatedBy) && !file.At.IsZero() && file.At.Sub(p.Rec.Created) <= sameRequest
 	return !isPassedOn && !isTrial && !cameWithRecord
@@ -39,7 +39,7 @@ func isSamePerson(a, b connectors.Actor) bool {
 
 // maySendLoose reports whether the binding sends all files, or the record's requester has attached this one. The requester
 // must be a customer, because a member of staff may have meant the file for a comment that the agent cannot see.
-func maySendLoose(p *plan.Planner, rule model.CollectionRule, file *connectors.Entry) bool {
+func maySendLoose(p *Planner, rule model.CollectionRule, file *connectors.Entry) bool {
 	if r, ok := rule.(model.FileRule); ok && r.SendsLoose() {
 		return true
 	}
@@ -48,7 +48,7 @@ func maySendLoose(p *plan.Planner, rule model.CollectionRule, file *connectors.E
 
 // commentOf returns the comment with which an unlinked file is sent, or nil. For a loose file, that is the first shared
 // comment that its uploader has written during the wait.
-func commentOf(p *plan.Planner, file *connectors.Entry) *connectors.Entry {
+func commentOf(p *Planner, file *connectors.Entry) *connectors.Entry {
 	comments, rule := p.Rec.Comments(), RuleOf(p.Sys.Binding, connectors.Comments)
 	if rule == nil || file.Comment == "" && !isLoose(p, file) {
 		return nil
@@ -76,7 +76,7 @@ const (
 	looseStays
 )
 
-func looseStateOf(p *plan.Planner, l *collectionCtx, c *connectors.Entry) looseState {
+func looseStateOf(p *Planner, l *collectionCtx, c *connectors.Entry) looseState {
 	if !isLoose(p, c) {
 		return looseLeaves
 	}
@@ -91,12 +91,12 @@ func looseStateOf(p *plan.Planner, l *collectionCtx, c *connectors.Entry) looseS
 	return looseStays
 }
 
-func endOfFileWait(p *plan.Planner, file *connectors.Entry) int64 {
+func endOfFileWait(p *Planner, file *connectors.Entry) int64 {
 	return agentMillis(p, file.At) + model.FileWait.Milliseconds()
 }
 
 // keepLooseFile lets a loose file wait or holds it, and reports whether it did either. The hold alerts unless the uploader gets a note.
-func keepLooseFile(p *plan.Planner, l *collectionCtx, c *connectors.Entry) (kept bool) {
+func keepLooseFile(p *Planner, l *collectionCtx, c *connectors.Entry) (kept bool) {
 	switch looseStateOf(p, l, c) {
 	case looseWaits:
 		p.WaitUntil(endOfFileWait(p, c), model.ReasonFileWaits)
@@ -119,7 +119,7 @@ type newFiles struct {
 }
 
 // loadNewFiles returns nil if no unlinked file has a comment.
-func loadNewFiles(p *plan.Planner, in *plan.Intent) *newFiles {
+func loadNewFiles(p *Planner, in *plan.Intent) *newFiles {
 	rule := RuleOf(p.Sys.Binding, connectors.Attachments)
 	if rule == nil || len(p.Rec.Attachments()) == 0 {
 		return nil
@@ -143,7 +143,7 @@ func loadNewFiles(p *plan.Planner, in *plan.Intent) *newFiles {
 
 // emitFilesOf emits the new files of the comment c, whose child record is given. It reports whether the comment must wait
 // instead, because one of them is still being hashed. l is the collection of c.
-func emitFilesOf(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, comment crdt.RecordID) (wait bool) {
+func emitFilesOf(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, comment crdt.RecordID) (wait bool) {
 	if l.files == nil || l.collection != connectors.Comments {
 		return false
 	}
@@ -177,13 +177,13 @@ func emitFilesOf(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connecto
 }
 
 // isBeingHashed reports whether the first download of a local file is queued or running. A dry run downloads nothing.
-func isBeingHashed(p *plan.Planner, file *connectors.Entry) bool {
+func isBeingHashed(p *Planner, file *connectors.Entry) bool {
 	return !p.Preview && !p.DryRun && isTransferring(p, model.ReadFileItem(p.Shadow.Key, file.Key)) && fileSum(p, file.Key).Bytes != UnreadableBytes
 }
 
 // sentCommentOf returns the child record of the comment of a new entry, or zero unless that is a file whose comment was sent.
 // wait means that the comment has yet to be sent together with the file.
-func sentCommentOf(p *plan.Planner, l *collectionCtx, file *connectors.Entry) (comment crdt.RecordID, wait bool) {
+func sentCommentOf(p *Planner, l *collectionCtx, file *connectors.Entry) (comment crdt.RecordID, wait bool) {
 	if l.files == nil || l.collection != connectors.Attachments {
 		return comment, false
 	}
@@ -191,7 +191,7 @@ func sentCommentOf(p *plan.Planner, l *collectionCtx, file *connectors.Entry) (c
 	if c == nil {
 		return comment, false
 	}
-	if link, linked := p.Entries.Links.At(connectors.Comments, c.Key); linked && link.CreatedHere {
+	if link, linked := p.Links.At(connectors.Comments, c.Key); linked && link.CreatedHere {
 		comment = link.Child
 	}
 	return comment, l.files.waiting[c.Key]

@@ -9,9 +9,9 @@ import (
 
 // Unwritten returns the content registers of the received entries that a linked record should have, and has not
 // been given in their current version. It needs only the shadow, and writes nothing.
-func Unwritten(p *plan.Planner) (keys []crdt.Key) {
+func Unwritten(p *Planner) (keys []crdt.Key) {
 	for _, rule := range p.Sys.Binding.Collections() {
-		if !capabilitiesOf(p, rule.Collection()).Add || !mayWriteEntries(p, rule) || plan.IsClosed(p) {
+		if !capabilitiesOf(p, rule.Collection()).Add || !mayWriteEntries(p, rule) || plan.IsClosed(p.Planner) {
 			continue
 		}
 		known := loadEntries(p, rule)
@@ -24,11 +24,11 @@ func Unwritten(p *plan.Planner) (keys []crdt.Key) {
 	return keys
 }
 
-func isUnwritten(p *plan.Planner, rule model.CollectionRule, e *entry) bool {
+func isUnwritten(p *Planner, rule model.CollectionRule, e *entry) bool {
 	if e.deleted {
 		return false
 	}
-	link, linked := p.Entries.Links.Of(e.child)
+	link, linked := p.Links.Of(e.child)
 	if linked {
 		return !link.Gone && !isLocalOriginal(p, &link) && link.SharedDigest != "" && link.SharedDigest != e.digest()
 	}

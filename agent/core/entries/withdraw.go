@@ -51,7 +51,7 @@ func (e *entry) isBlank() bool {
 }
 
 // emitWithdrawal withdraws an original entry. done is false if that is held.
-func emitWithdrawal(p *plan.Planner, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) (done bool) {
+func emitWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) (done bool) {
 	if holdWithdrawal(p, l, e, link, why) {
 		return false
 	}
@@ -79,16 +79,16 @@ func emitWithdrawal(p *plan.Planner, l *collectionCtx, e *entry, link *shadow.En
 }
 
 // formerOriginals returns shadow.Former.Originals for the comments of an adopted record.
-func formerOriginals(p *plan.Planner, l *collectionCtx) map[string]int64 {
-	if l.collection != connectors.Comments || p.Entries.Former.Record != p.Shadow.ID {
+func formerOriginals(p *Planner, l *collectionCtx) map[string]int64 {
+	if l.collection != connectors.Comments || p.Former.Record != p.Shadow.ID {
 		return nil
 	}
-	return p.Entries.Former.Originals
+	return p.Former.Originals
 }
 
 // withdrawFormerOriginals shares a withdrawn entry for each comment that an earlier sync has sent, and that was deleted or hidden since.
 // The other systems match it with their copies by its time; see isOutdatedFormerCopy.
-func withdrawFormerOriginals(p *plan.Planner, l *collectionCtx) {
+func withdrawFormerOriginals(p *Planner, l *collectionCtx) {
 	originals := formerOriginals(p, l)
 	isComplete := capabilitiesOf(p, connectors.Comments).Complete && !slices.Contains(p.Rec.Partial, connectors.Comments)
 	why := causeManyMissing
@@ -130,7 +130,7 @@ func withdrawFormerOriginals(p *plan.Planner, l *collectionCtx) {
 // holdWithdrawal holds a withdrawal that the pact or a brake stops, and reports whether it did. The
 // withdrawals of one read count once unless many entries are missing, because a user often removes several
 // together. A redaction does not count, because no outage or wrong binding looks like one.
-func holdWithdrawal(p *plan.Planner, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) bool {
+func holdWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) bool {
 	field, ok := p.Pact.Field(l.field)
 	if !ok || !field.MayWrite(p.Config.Site) || !mayWithdraw(p.Pact, field, p.Config.Site) {
 		if ok {
@@ -173,8 +173,8 @@ type withholding struct {
 
 // foreignEntries returns the value of collectionCtx.foreign. An entry with a correlation key was written by an agent,
 // even if its sync has been removed since.
-func foreignEntries(p *plan.Planner, l *collectionCtx) map[string]bool {
-	copies := p.Entries.Copies[l.collection]
+func foreignEntries(p *Planner, l *collectionCtx) map[string]bool {
+	copies := p.Copies[l.collection]
 	foreign := map[string]bool{}
 	for i := range l.observed {
 		c := &l.observed[i]
@@ -204,12 +204,12 @@ func (l *collectionCtx) excludes(c *connectors.Entry) bool {
 
 // trackFileComments stores the comment of each file, because some systems keep a file when its comment
 // is deleted. It returns the value of collectionCtx.withheld.
-func trackFileComments(p *plan.Planner) map[string]withholding {
+func trackFileComments(p *Planner) map[string]withholding {
 	rule := RuleOf(p.Sys.Binding, connectors.Comments)
 	if rule == nil || len(p.Rec.Attachments()) == 0 {
 		return nil
 	}
-	commentLinks := p.Entries.Links.In(connectors.Comments)
+	commentLinks := p.Links.In(connectors.Comments)
 	withheld, comments := map[string]withholding{}, p.Rec.Comments()
 	for _, file := range p.Rec.Attachments() {
 		key := rememberComment(p, &file)
@@ -232,7 +232,7 @@ func trackFileComments(p *plan.Planner) map[string]withholding {
 }
 
 // rememberComment stores a file's Comment, or returns the stored one if the read has none.
-func rememberComment(p *plan.Planner, file *connectors.Entry) string {
+func rememberComment(p *Planner, file *connectors.Entry) string {
 	stored := fileSum(p, file.Key)
 	if file.Comment == "" || file.Comment == stored.Comment || p.BudgetExhausted() {
 		return cmp.Or(file.Comment, stored.Comment)
@@ -245,7 +245,7 @@ func rememberComment(p *plan.Planner, file *connectors.Entry) string {
 
 // WithdrawPaused handles the withdrawals of a paused record's entries. It sends no content, and writes
 // nothing to the record: a copy that should be removed is held.
-func WithdrawPaused(p *plan.Planner) {
+func WithdrawPaused(p *Planner) {
 	var attachments *collectionCtx
 	for _, rule := range p.Sys.Binding.Collections() {
 		l := loadCollection(p, rule)
@@ -266,7 +266,7 @@ func WithdrawPaused(p *plan.Planner) {
 
 // withdrawPausedEntry withdraws an original that is hidden or has lost text. The edit itself is sent
 // when the record resumes.
-func withdrawPausedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) {
+func withdrawPausedEntry(p *Planner, l *collectionCtx, c *connectors.Entry) {
 	link := l.entryLinks[c.Key]
 	if l.isUnlinked(c) || link.Duplicate || !isLocalOriginal(p, &link) {
 		return

@@ -17,10 +17,10 @@ import (
 
 // Reconcile writes remote entries to a record's child collections, oldest first. It
 // starts at most one write.
-func Reconcile(p *plan.Planner) { reconcile(p) }
+func Reconcile(p *Planner) { reconcile(p) }
 
 // reconcile is Reconcile, and reports whether it has started a write, or a comment waits for its files.
-func reconcile(p *plan.Planner) (busy bool) {
+func reconcile(p *Planner) (busy bool) {
 	if p.BudgetExhausted() { // entries that capture has not reached would look missing
 		p.Requeue()
 		return false
@@ -46,8 +46,8 @@ func reconcile(p *plan.Planner) (busy bool) {
 
 // reconcileEntry starts the write that one entry needs, if any. copies are its superseded ones. last
 // means that no further entry may be processed in this step.
-func reconcileEntry(p *plan.Planner, rule model.CollectionRule, e *entry, copies []localCopy) (last bool) {
-	link, linked := p.Entries.Links.Of(e.child)
+func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []localCopy) (last bool) {
+	link, linked := p.Links.Of(e.child)
 	if linked && isLocalOriginal(p, &link) {
 		return false
 	}
@@ -76,7 +76,7 @@ func reconcileEntry(p *plan.Planner, rule model.CollectionRule, e *entry, copies
 		p.CloseHold(e.child, "")
 		return false
 	}
-	if !mayWriteEntries(p, rule) || plan.IsClosed(p) {
+	if !mayWriteEntries(p, rule) || plan.IsClosed(p.Planner) {
 		return false
 	}
 	if c != nil {
@@ -90,19 +90,19 @@ func reconcileEntry(p *plan.Planner, rule model.CollectionRule, e *entry, copies
 	return copyEntry(p, rule, e, connectors.WriteAddEntry, input)
 }
 
-func mayWriteEntries(p *plan.Planner, rule model.CollectionRule) bool {
+func mayWriteEntries(p *Planner, rule model.CollectionRule) bool {
 	return rule.Receives() && !p.Shadow.State().IsPaused()
 }
 
 // needsCopy reports whether an entry without a link is to be copied: it is after the cutoff, its author still shares it, and the
 // record is not closed for good. A file that was attached to a deleted record of this system has gone with it.
-func needsCopy(p *plan.Planner, rule model.CollectionRule, e *entry) bool {
+func needsCopy(p *Planner, rule model.CollectionRule, e *entry) bool {
 	isGone := rule.Collection() == connectors.Attachments && e.site == p.Config.Site && e.system == p.System && len(p.Pact.Key) == 0
-	return !isGone && !plan.IsClosed(p) && !beforeCutoff(p, p.Shadow.ID, e.child, e.atMillis) && p.SharingEnd(p.ChildKey(rule.Field(), e.child, ""), "") == nil
+	return !isGone && !plan.IsClosed(p.Planner) && !beforeCutoff(p, p.Shadow.ID, e.child, e.atMillis) && p.SharingEnd(p.ChildKey(rule.Field(), e.child, ""), "") == nil
 }
 
 // updateCopy makes the copy c show e, or adds a correction if c cannot be edited. last is as for reconcileEntry.
-func updateCopy(p *plan.Planner, rule model.CollectionRule, e *entry, c localCopy) (last bool) {
+func updateCopy(p *Planner, rule model.CollectionRule, e *entry, c localCopy) (last bool) {
 	if _, held := p.Hold(e.child, rule.Field()); held {
 		return false // never overwrite a copy that a user changed
 	}
@@ -128,7 +128,7 @@ func updateCopy(p *plan.Planner, rule model.CollectionRule, e *entry, c localCop
 }
 
 // copyEntry starts a write of a copy of e, unless it is held or must wait. last is as for reconcileEntry.
-func copyEntry(p *plan.Planner, rule model.CollectionRule, e *entry, kind connectors.WriteKind, input connectors.EntryInput) (last bool) {
+func copyEntry(p *Planner, rule model.CollectionRule, e *entry, kind connectors.WriteKind, input connectors.EntryInput) (last bool) {
 	w := connectors.Write{Kind: kind, Key: p.Rec.Key, Collection: rule.Collection(), Entry: input}
 	if kind == connectors.WriteAddEntry {
 		w.Correlation = p.Correlation(p.Pact, e.child)
@@ -147,7 +147,7 @@ func copyEntry(p *plan.Planner, rule model.CollectionRule, e *entry, kind connec
 }
 
 // startEntryWrite starts a write for e unless a brake holds it, and reports whether it did. files are added together with a comment.
-func startEntryWrite(p *plan.Planner, e *entry, w connectors.Write, files ...*entry) bool {
+func startEntryWrite(p *Planner, e *entry, w connectors.Write, files ...*entry) bool {
 	if brakeIncomingEntry(p, e, w.Kind) {
 		return false
 	}
@@ -172,7 +172,7 @@ func startEntryWrite(p *plan.Planner, e *entry, w connectors.Write, files ...*en
 
 // holdUnwritableEntry holds an entry write that the system cannot perform, and reports whether the
 // write is held. A hold on an older version of the entry is evaluated again.
-func holdUnwritableEntry(p *plan.Planner, e *entry, w *connectors.Write) bool {
+func holdUnwritableEntry(p *Planner, e *entry, w *connectors.Write) bool {
 	if h, held := p.Hold(e.child, ""); held && h.Version == e.version && !(e.correction && isDeniedUpdate(&h)) {
 		return h.Blocks(e.version, p.IsSkipped(&h))
 	}
@@ -199,12 +199,12 @@ func isDeniedUpdate(h *model.Hold) bool {
 }
 
 // linkOfWrite returns the link of the entry that the write in concerns.
-func linkOfWrite(p *plan.Planner, in *plan.Intent) (link shadow.EntryLink, linked bool) {
-	link, linked = p.Entries.Links.Of(in.Child)
+func linkOfWrite(p *Planner, in *plan.Intent) (link shadow.EntryLink, linked bool) {
+	link, linked = p.Links.Of(in.Child)
 	if in.Entry.Key == "" || in.Entry.Key == link.Key {
 		return link, linked
 	}
-	if superseded := p.Entries.Links.In(in.Collection)[in.Entry.Key]; superseded.Superseded {
+	if superseded := p.Links.In(in.Collection)[in.Entry.Key]; superseded.Superseded {
 		return superseded, true
 	}
 	return link, linked
@@ -221,7 +221,7 @@ func LastEntryKey(observed []connectors.Entry) string {
 // mayBeAddedBy reports whether a write may have added c. Either c has its correlation key, or c is
 // by the agent's account, follows the entries that existed before the write, and has equal,
 // enclosing or truncated content.
-func mayBeAddedBy(p *plan.Planner, in *plan.Intent, c *connectors.Entry) bool {
+func mayBeAddedBy(p *Planner, in *plan.Intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == p.Correlation(p.Pact, in.Child) {
 		return true
 	}
@@ -235,17 +235,15 @@ func isAfterMark(observed []connectors.Entry, mark, key string) bool {
 	return model.IndexOfEntry(observed, key) > model.IndexOfEntry(observed, mark)
 }
 
-// ConfirmWrite determines the outcome of an entry write.
-func ConfirmWrite(p *plan.Planner, in *plan.Intent) {
-	p.EntryFailed = true // reset by finishEntryWrite
+// ConfirmWrite determines the outcome of an entry write, and reports whether the write has taken effect.
+func ConfirmWrite(p *Planner, in *plan.Intent) (written bool) {
 	if in.Kind == connectors.WriteAddEntry {
-		confirmEntryAdd(p, in)
-		return
+		return confirmEntryAdd(p, in)
 	}
 	link, linked := linkOfWrite(p, in)
 	if !linked {
 		p.CloseWrite(in)
-		return
+		return false
 	}
 	observed := p.Rec.Children[in.Collection]
 	at := model.IndexOfEntry(observed, in.Entry.Key)
@@ -257,38 +255,38 @@ func ConfirmWrite(p *plan.Planner, in *plan.Intent) {
 		setEntryLink(p, &link)
 	default:
 		p.Abandon(in) // it had no effect, and is safe to repeat
-		return
+		return false
 	}
 	finishEntryWrite(p, in)
+	return true
 }
 
 // finishEntryWrite closes the intent of an entry write that took effect.
-func finishEntryWrite(p *plan.Planner, in *plan.Intent) {
-	p.EntryFailed = false
-	plan.ResetReverts(p)
+func finishEntryWrite(p *Planner, in *plan.Intent) {
+	plan.ResetReverts(p.Planner)
 	markWritten(p, in)
 	p.CloseWrite(in)
 }
 
 // markWritten reports that the entry of a write has arrived, and drops what was kept for that write.
-func markWritten(p *plan.Planner, in *plan.Intent) {
+func markWritten(p *Planner, in *plan.Intent) {
 	p.Notify(effect.Notice{Kind: effect.NoticeEntryWritten, Record: in.Child, Parent: in.Record})
 	p.CloseHold(in.Child, "")
 	p.DropApproval(in.Child, "")
 	if in.Collection == connectors.Attachments {
-		delete(p.Entries.Fetched, in.Child)
+		delete(p.Fetched, in.Child)
 		p.Do(plan.ForgetFetched{Child: in.Child})
 	}
 }
 
 // findAddedEntries returns the local key of the entry that each of adds has added, or "" for one that the read lacks.
 // adds are the parts of one write that concern the same collection. tookEffect means that this write is known to have happened.
-func findAddedEntries(p *plan.Planner, adds []*plan.Intent, tookEffect bool) (keys []string) {
+func findAddedEntries(p *Planner, adds []*plan.Intent, tookEffect bool) (keys []string) {
 	if len(adds) == 0 {
 		return nil
 	}
 	keys = lists.Map(adds, func(add *plan.Intent) string { return add.Receipt.Entry })
-	observed, entryLinks := p.Rec.Children[adds[0].Collection], p.Entries.Links.In(adds[0].Collection)
+	observed, entryLinks := p.Rec.Children[adds[0].Collection], p.Links.In(adds[0].Collection)
 	var unrecognized []string // new entries by the agent's account with other content
 	for i := 0; i < len(observed) && slices.Contains(keys, ""); i++ {
 		c := &observed[i]
@@ -312,14 +310,14 @@ func findAddedEntries(p *plan.Planner, adds []*plan.Intent, tookEffect bool) (ke
 }
 
 // confirmEntryAdd looks for the entry that a write should have added, and for the files of a comment.
-func confirmEntryAdd(p *plan.Planner, in *plan.Intent) {
+func confirmEntryAdd(p *Planner, in *plan.Intent) (written bool) {
 	key := findAddedEntries(p, []*plan.Intent{in}, in.State == plan.IntentDone)[0]
 	var files []*plan.Intent
 	if len(in.Files) > 0 {
 		files = in.Adds(connectors.Attachments)
 	}
 	fileKeys := findAddedEntries(p, files, key != "" || in.State == plan.IntentDone)
-	plan.ClampTime(p, in)
+	plan.ClampTime(p.Planner, in)
 	wait := p.Deadline(in) - p.Now
 	if p.ReadStartMillis > 0 && p.ReadStartMillis <= p.Now {
 		wait = p.Deadline(in) - p.ReadStartMillis // the data may be as old as the start of the read
@@ -327,13 +325,13 @@ func confirmEntryAdd(p *plan.Planner, in *plan.Intent) {
 	switch {
 	case key == "" && in.State == plan.IntentInDoubt && keepsFailing(p, in):
 		holdFailedAdd(p, in)
-		return
+		return false
 	case (key == "" || slices.Contains(fileKeys, "")) && wait > 0:
 		p.WaitUntil(p.NextCheckTime(wait), "an entry that was sent is not visible yet")
-		return
+		return false
 	case key == "" && in.State == plan.IntentInDoubt:
 		p.Abandon(in) // Reconcile adds it again
-		return
+		return false
 	}
 	linkAddedEntry(p, in, key) // a successful write is not repeated, even if the system never returned the entry
 	for i, file := range files {
@@ -345,10 +343,11 @@ func confirmEntryAdd(p *plan.Planner, in *plan.Intent) {
 	}
 	markCommentsMissingImages(p, in)
 	finishEntryWrite(p, in)
+	return true
 }
 
 // linkAddedEntry links the entry that a write has added. key is "" if the system never returned it.
-func linkAddedEntry(p *plan.Planner, in *plan.Intent, key string) {
+func linkAddedEntry(p *Planner, in *plan.Intent, key string) {
 	observed := p.Rec.Children[in.Collection]
 	link := shadow.EntryLink{Collection: in.Collection, Key: key, Child: in.Child, SharedDigest: in.ContentDigest}
 	if at := model.IndexOfEntry(observed, key); at >= 0 {
@@ -364,7 +363,7 @@ func linkAddedEntry(p *plan.Planner, in *plan.Intent, key string) {
 
 // holdIfPublished alerts the operator if in has added an internal entry, and the system shows it as the public entry c.
 // The hold closes when a user makes c internal.
-func holdIfPublished(p *plan.Planner, in *plan.Intent, c *connectors.Entry) {
+func holdIfPublished(p *Planner, in *plan.Intent, c *connectors.Entry) {
 	rule := RuleOf(p.Sys.Binding, in.Collection)
 	if !in.Entry.Internal || c.Internal || rule == nil {
 		return
@@ -375,7 +374,7 @@ func holdIfPublished(p *plan.Planner, in *plan.Intent, c *connectors.Entry) {
 
 // keepsFailing reports whether the entry of an ambiguous add may be the cause: the system reported an
 // internal error, or an earlier attempt had no effect either.
-func keepsFailing(p *plan.Planner, in *plan.Intent) bool {
+func keepsFailing(p *Planner, in *plan.Intent) bool {
 	return in.Reply == plan.ReplyFailed || in.Reply != plan.ReplyBounced && slices.ContainsFunc(p.Unconfirmed(), func(earlier *plan.Intent) bool {
 		return earlier.Child == in.Child && earlier.Reply != plan.ReplyBounced
 	})
@@ -383,7 +382,7 @@ func keepsFailing(p *plan.Planner, in *plan.Intent) bool {
 
 // holdFailedAdd lets the record's fields and files go ahead of an entry that keeps failing. The entry is held,
 // and is not sent again before its deadline.
-func holdFailedAdd(p *plan.Planner, in *plan.Intent) {
+func holdFailedAdd(p *Planner, in *plan.Intent) {
 	if at := in.SinceMillis + model.MinAmbiguousWait.Milliseconds(); p.Now < at {
 		p.WaitUntil(at, "an entry that was sent is not visible yet")
 		return
@@ -398,7 +397,7 @@ func holdFailedAdd(p *plan.Planner, in *plan.Intent) {
 
 // HoldRejectedEntry holds an entry write that the system rejected, until its retry.
 // It enqueues a read of the record, so that later entries are written.
-func HoldRejectedEntry(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
+func HoldRejectedEntry(p *Planner, in *plan.Intent, fault *model.Fault) {
 	link, _ := linkOfWrite(p, in)
 	p.Enqueue(plan.WorkItem(in))
 	if link.Duplicate {
@@ -430,8 +429,8 @@ func HoldRejectedEntry(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
 // reports whether it did, or a comment waits for its files. The enum is often a status: an entry may reopen the ticket, or a closed
 // ticket may refuse it. After a failed write, fields go first again, so that one bad entry does not
 // block them. reverting means that a field is to be set back, which counts as a pending enum.
-func WriteEntriesFirst(p *plan.Planner, reverting bool) (opened bool) {
-	if p.Attempts > 0 || p.EntryFailed || len(p.Sys.Binding.Collections()) == 0 {
+func WriteEntriesFirst(p *Planner, reverting bool) (opened bool) {
+	if p.Attempts > 0 || p.LastWriteFailed || len(p.Sys.Binding.Collections()) == 0 {
 		return false
 	}
 	pending := reverting
@@ -447,7 +446,7 @@ func WriteEntriesFirst(p *plan.Planner, reverting bool) (opened bool) {
 }
 
 // CountIncoming calls add for each entry that would be copied to a newly created record.
-func CountIncoming(p *plan.Planner, add func(connectors.Collection)) {
+func CountIncoming(p *Planner, add func(connectors.Collection)) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		for _, e := range loadEntries(p, rule) {
 			if !e.deleted {

@@ -13,12 +13,12 @@ import (
 // first, so that the comment can show it. A file that is held, or cannot be fetched, follows by itself.
 
 // isCommentOf reports whether file was sent with comment. No site can add a file to the comment of another.
-func isCommentOf(p *plan.Planner, comment, file *entry) bool {
+func isCommentOf(p *Planner, comment, file *entry) bool {
 	return !file.comment.IsZero() && p.AliasOf(file.comment) == comment.child && file.site == comment.site
 }
 
 // hasInternalComment reports whether e is a file that the system should hide, because it hides the file's comment.
-func hasInternalComment(p *plan.Planner, e *entry) bool {
+func hasInternalComment(p *Planner, e *entry) bool {
 	rule := RuleOf(p.Sys.Binding, connectors.Comments)
 	if rule == nil || e.comment.IsZero() || !capabilitiesOf(p, connectors.Attachments).Internal {
 		return false
@@ -27,14 +27,14 @@ func hasInternalComment(p *plan.Planner, e *entry) bool {
 }
 
 // unwrittenFiles returns the files that the system lacks, and that were sent with a comment or that the comment shows.
-func unwrittenFiles(p *plan.Planner, rule model.CollectionRule, comment *entry) (files []*entry) {
+func unwrittenFiles(p *Planner, rule model.CollectionRule, comment *entry) (files []*entry) {
 	names := imageNames(RuleOf(p.Sys.Binding, connectors.Comments), comment)
 	for _, file := range loadEntries(p, rule) {
 		isShown := file.comment.IsZero() && slices.Contains(names, file.text("name"))
 		if !isShown && !isCommentOf(p, comment, &file) || file.deleted || isOverflow(file.child) {
 			continue
 		}
-		if _, linked := p.Entries.Links.Of(file.child); !linked && needsCopy(p, rule, &file) {
+		if _, linked := p.Links.Of(file.child); !linked && needsCopy(p, rule, &file) {
 			files = append(files, &file)
 		}
 	}
@@ -43,7 +43,7 @@ func unwrittenFiles(p *plan.Planner, rule model.CollectionRule, comment *entry) 
 
 // gatherFiles returns the files that w, which adds the entry e, is to include. wait means that w cannot start yet,
 // because a file is being fetched or is written first.
-func gatherFiles(p *plan.Planner, e *entry, w *connectors.Write) (files []*entry, wait bool) {
+func gatherFiles(p *Planner, e *entry, w *connectors.Write) (files []*entry, wait bool) {
 	rule := RuleOf(p.Sys.Binding, connectors.Attachments)
 	if w.Collection != connectors.Comments || rule == nil || !rule.Receives() || !capabilitiesOf(p, connectors.Attachments).Add {
 		return nil, false
@@ -57,21 +57,21 @@ func gatherFiles(p *plan.Planner, e *entry, w *connectors.Write) (files []*entry
 			if ensureFileFetched(p, rule, file) {
 				files = append(files, file)
 			}
-		case p.Attempts > 0 || p.EntryFailed: // the file may be what has failed
+		case p.Attempts > 0 || p.LastWriteFailed: // the file may be what has failed
 			continue
 		case wait: // files keep their order
 			ensureFileFetched(p, rule, file)
 		case reconcileEntry(p, rule, file, nil):
 			return nil, true
 		}
-		attempts, queued := p.Entries.Transfers[model.FetchFileItem(p.Shadow.ID, file.child)]
+		attempts, queued := p.Transfers[model.FetchFileItem(p.Shadow.ID, file.child)]
 		wait = wait || queued && attempts < model.FetchAttempts
 	}
 	return files, wait
 }
 
 // mayInclude reports whether w, the write of a comment, can take a file in addition to those included.
-func mayInclude(p *plan.Planner, w *connectors.Write, included []*entry, file *entry) bool {
+func mayInclude(p *Planner, w *connectors.Write, included []*entry, file *entry) bool {
 	if len(included) >= capabilitiesOf(p, connectors.Comments).Files {
 		return false
 	}
@@ -88,7 +88,7 @@ func (e *entry) name() string { return e.text("name") }
 
 // bodyWithFiles returns the text of a comment that is written together with files. It refers to them by their bare names,
 // even if the record has older files with those names.
-func bodyWithFiles(p *plan.Planner, comment *entry, files []*entry) string {
+func bodyWithFiles(p *Planner, comment *entry, files []*entry) string {
 	rec := *p.Rec
 	rec.SetEntries(connectors.Attachments, lists.Without(rec.Attachments(), func(older connectors.Entry) bool {
 		return lists.ContainsBy(files, (*entry).name, older.Name)
@@ -99,7 +99,7 @@ func bodyWithFiles(p *plan.Planner, comment *entry, files []*entry) string {
 }
 
 // addFiles adds files to the write of a comment and to its intent.
-func addFiles(p *plan.Planner, in *plan.Intent, w *connectors.Write, files []*entry) {
+func addFiles(p *Planner, in *plan.Intent, w *connectors.Write, files []*entry) {
 	for _, file := range files {
 		input := entryInputOf(RuleOf(p.Sys.Binding, connectors.Attachments), file)
 		in.FilesMark = LastEntryKey(p.Rec.Attachments())
@@ -111,9 +111,9 @@ func addFiles(p *plan.Planner, in *plan.Intent, w *connectors.Write, files []*en
 
 // SeparateFiles makes the comment and the files of a failed write go one by one, so that one file cannot block the rest.
 // The holds that record this block nothing.
-func SeparateFiles(p *plan.Planner, in *plan.Intent) {
+func SeparateFiles(p *Planner, in *plan.Intent) {
 	for _, file := range in.Files {
-		delete(p.Entries.Fetched, file.Child)
+		delete(p.Fetched, file.Child)
 		p.Do(plan.ForgetFetched{Child: file.Child})
 		p.OpenHold(model.Hold{
 			Record: file.Child, Key: in.Key, Code: model.CodeDeferred, Quiet: true,
@@ -123,7 +123,7 @@ func SeparateFiles(p *plan.Planner, in *plan.Intent) {
 }
 
 // awaitLateFile reports whether e is a file that the ambiguous write of its comment may still add, and then waits for that.
-func awaitLateFile(p *plan.Planner, e *entry) (wait bool) {
+func awaitLateFile(p *Planner, e *entry) (wait bool) {
 	for _, late := range p.Unconfirmed() {
 		if deadline := p.Deadline(late); late.Child != e.child && late.WritesEntry(e.child) && deadline > p.Now {
 			p.WaitUntil(deadline, "the write of a file's comment may still take effect")

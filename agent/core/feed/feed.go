@@ -426,7 +426,7 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 			continue // the entry is written after its parent is created
 		}
 		if entries.IsCopyReport(key.Field) {
-			if err := pipeline.RunForEntry(t, system, sh.ID, key.Record, func(p *plan.Planner) { entries.ReceiveCopyReport(p, key) }); err != nil {
+			if err := pipeline.RunForEntry(t, system, sh.ID, key.Record, func(p *entries.Planner) { entries.ReceiveCopyReport(p, key) }); err != nil {
 				return err
 			}
 			continue

@@ -13,9 +13,18 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// CreateInput is what the rules for a create read: a shared record that has no local record in the system.
+type CreateInput struct {
+	*plan.Planner
+	// Fields plans the values with which the record is created.
+	Fields *plan.FieldPlanner
+	// Shared says whether a copy may exist already, and what the create must wait for.
+	Shared *plan.SharedFacts
+}
+
 // SyncRemoteRecord handles the shared record p.ID, which may have no local key yet, and creates it once it is live and complete.
 // absent is a create that was just proven not to have happened, or nil.
-func SyncRemoteRecord(p *plan.Planner, absent *plan.Intent) {
+func SyncRemoteRecord(p *CreateInput, absent *plan.Intent) {
 	p.Do(plan.FinishMerge)
 	switch r := p.Record(p.ID); {
 	case r.Shadow != nil, deferCreateAfterRestart(p):
@@ -28,7 +37,7 @@ func SyncRemoteRecord(p *plan.Planner, absent *plan.Intent) {
 
 // createIfReady creates a record that has neither a local record nor an open create, unless it is
 // merged, deleted, unshared, incomplete, partly unreadable, held, or waits for another record. See [SyncRemoteRecord] for the arguments.
-func createIfReady(p *plan.Planner, absent *plan.Intent) {
+func createIfReady(p *CreateInput, absent *plan.Intent) {
 	if p.IsMerged(p.ID) { // merged into another record
 		closeWaitingHolds(p)
 		return
@@ -52,7 +61,7 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 		cancelCreate(p)
 		return
 	}
-	if checkEarlierLink(p, p.ID, &life) || awaitAdoption(p) || awaitKeyMatch(p, life.Op.ID()) {
+	if checkEarlierLink(p.Planner, p.ID, &life) || awaitAdoption(p) || awaitKeyMatch(p, life.Op.ID()) {
 		return
 	}
 	if p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope); p.Sys.LinkOnly {
@@ -111,7 +120,7 @@ func createIfReady(p *plan.Planner, absent *plan.Intent) {
 }
 
 // cancelCreate closes the holds of a record that is no longer shared, and was not created.
-func cancelCreate(p *plan.Planner) {
+func cancelCreate(p *CreateInput) {
 	closeWaitingHolds(p)
 	p.Do(plan.ReleaseKey)
 	p.Do(plan.SettleExisting)
@@ -119,10 +128,10 @@ func cancelCreate(p *plan.Planner) {
 }
 
 // closeWaitingHolds closes the holds of a create that is no longer needed.
-func closeWaitingHolds(p *plan.Planner) {
+func closeWaitingHolds(p *CreateInput) {
 	p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope, model.CodeLinkUncertain, model.CodeCreateRefused, model.CodeFailed, model.CodeAcceptFailed, model.CodeDeletedHere)
 	p.SetSearch(p.ID, nil)
-	closeReferenceHolds(p)
+	closeReferenceHolds(p.Planner)
 }
 
 // checkEarlierLink reports whether a record without a shadow must not be created: it went out of
@@ -159,7 +168,7 @@ func checkEarlierLink(p *plan.Planner, id crdt.RecordID, life *crdt.Register) bo
 // system gets one create at a time, so that an unknown record of the agent's account can be
 // attributed to it even after it was edited. An ambiguous create stops counting once a listing
 // would have included it, so that other records do not share its wait.
-func hasOpenKeylessCreate(p *plan.Planner) bool {
+func hasOpenKeylessCreate(p *CreateInput) bool {
 	return slices.ContainsFunc(p.Shared.Creates, func(in *plan.Intent) bool {
 		visible := plan.VisibleBy(p.Config, p.System, in)
 		overdue := in.Ambiguous() && visible <= p.State.ListedMillis && visible < p.Deadline(in)
@@ -168,7 +177,7 @@ func hasOpenKeylessCreate(p *plan.Planner) bool {
 }
 
 // startCreate starts the write of a planned create.
-func startCreate(p *plan.Planner, in *plan.Intent) {
+func startCreate(p *CreateInput, in *plan.Intent) {
 	placement := p.Shared.Placement
 	writes := map[string]value.Value{}
 	maps.Copy(writes, p.Sys.Binding.OnCreate())
@@ -187,9 +196,9 @@ func startCreate(p *plan.Planner, in *plan.Intent) {
 
 // planCreate returns the intent for a create, or nil if the create has to wait. It opens holds for
 // the fields that cannot be written.
-func planCreate(p *plan.Planner) *plan.Intent {
-	plan.ExpandSets(p)
-	planned := plan.Create(p)
+func planCreate(p *CreateInput) *plan.Intent {
+	plan.ExpandSets(p.Fields)
+	planned := plan.Create(p.Fields)
 	if planned.Len() == 0 {
 		return nil
 	}
@@ -198,7 +207,7 @@ func planCreate(p *plan.Planner) *plan.Intent {
 
 // resolveAmbiguousCreate looks for a record that may have been created. It retries the create only
 // if the record is still absent after [plan.AmbiguityDeadline].
-func resolveAmbiguousCreate(p *plan.Planner, in *plan.Intent) {
+func resolveAmbiguousCreate(p *CreateInput, in *plan.Intent) {
 	if in.AwaitsDriver() {
 		return // wait for the result
 	}
@@ -206,7 +215,7 @@ func resolveAmbiguousCreate(p *plan.Planner, in *plan.Intent) {
 		p.Enqueue(model.KeyItem(in.Key))
 		return
 	}
-	plan.ClampTime(p, in)
+	plan.ClampTime(p.Planner, in)
 	if p.Sys.Capabilities.Correlation {
 		in.Attempts = p.Attempts
 		p.Do(plan.LookUp{Intent: in})
@@ -214,7 +223,7 @@ func resolveAmbiguousCreate(p *plan.Planner, in *plan.Intent) {
 	}
 	if !listingProvesAbsence(p, in) {
 		wait := max(p.Deadline(in)-p.Now, model.MinRetryDelay.Milliseconds())
-		RevisitCreate(p, p.Now+wait, "a create may still take effect")
+		RevisitCreate(p.Planner, p.Now+wait, "a create may still take effect")
 		return
 	}
 	RetryCreate(p, in)
@@ -226,7 +235,7 @@ func RevisitCreate(p *plan.Planner, atMillis int64, reason string) {
 }
 
 // RetryCreate abandons a create that is proven not to have happened, and starts over.
-func RetryCreate(p *plan.Planner, in *plan.Intent) {
+func RetryCreate(p *CreateInput, in *plan.Intent) {
 	p.Abandon(in)
 	holdIfKeepsFailing(p, in)
 	p.Attempts = in.Attempts
@@ -236,7 +245,7 @@ func RetryCreate(p *plan.Planner, in *plan.Intent) {
 // listingProvesAbsence reports whether a create without a correlation key has certainly not
 // happened: a complete listing started after the deadline, and every unlinked record in it was read
 // (see FindOwnCreate).
-func listingProvesAbsence(p *plan.Planner, in *plan.Intent) bool {
+func listingProvesAbsence(p *CreateInput, in *plan.Intent) bool {
 	st := p.State
 	if st.ListedMillis < p.Deadline(in) || st.ListedMillis > p.Now {
 		return false // too early, or the clock went back
@@ -246,9 +255,9 @@ func listingProvesAbsence(p *plan.Planner, in *plan.Intent) bool {
 
 // PreviewCreate is like [SyncRemoteRecord] for a dry run, in which the record waits for no other. It reports whether the system lacks the
 // record, and whether its create would start.
-func PreviewCreate(p *plan.Planner) (needed, started bool) {
+func PreviewCreate(p *CreateInput) (needed, started bool) {
 	r, life := p.Record(p.ID), p.Life(p.ID)
-	if r.Shadow != nil || p.Sys.LinkOnly || p.IsMerged(p.ID) || plan.IsDeleted(&life) || checkEarlierLink(p, p.ID, &life) || r.Write != nil {
+	if r.Shadow != nil || p.Sys.LinkOnly || p.IsMerged(p.ID) || plan.IsDeleted(&life) || checkEarlierLink(p.Planner, p.ID, &life) || r.Write != nil {
 		return false, false
 	}
 	if p.SharingEnd(life.Op.Key, p.System) != nil || len(p.Shared.Adoptable) > 0 || p.Shared.Former != shadow.FormerNone && !p.Shared.HasKey {

@@ -10,9 +10,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// HandleKnownDuplicate handles an unlinked record that is a known duplicate, and reports whether it is one.
-func HandleKnownDuplicate(p *plan.Planner) bool {
-	switch d := p.Local.Duplicate; {
+// HandleKnownDuplicate handles an unlinked record that an earlier read has marked as the duplicate d, which may be nil. It reports
+// whether the record still is that duplicate.
+func HandleKnownDuplicate(p *plan.FieldPlanner, d *plan.Duplicate) bool {
+	switch {
 	case d == nil:
 		return false
 	case p.Rec.Deleted:
@@ -28,7 +29,7 @@ func HandleKnownDuplicate(p *plan.Planner) bool {
 
 // removeDuplicate deletes a duplicate record, or opens a hold if that is impossible or could
 // destroy a user's work.
-func removeDuplicate(p *plan.Planner, d *plan.Duplicate) {
+func removeDuplicate(p *plan.FieldPlanner, d *plan.Duplicate) {
 	id := p.LocalID()
 	if _, held := p.Hold(id, ""); held || p.Record(id).Write != nil {
 		return
@@ -58,7 +59,7 @@ func mayHaveMoved(rec *connectors.Record) bool {
 }
 
 // editedByUser reports whether a record has content that neither create nor an automation put there.
-func editedByUser(p *plan.Planner, create *plan.Intent) bool {
+func editedByUser(p *plan.FieldPlanner, create *plan.Intent) bool {
 	user := func(a connectors.Actor) bool { return !a.Self && !a.Automation }
 	for _, entries := range p.Rec.Children {
 		if slices.ContainsFunc(entries, func(e connectors.Entry) bool { return user(e.Author) }) {
@@ -76,13 +77,13 @@ func editedByUser(p *plan.Planner, create *plan.Intent) bool {
 
 // HoldPossibleDuplicate keeps a new record of the agent's account from being shared if a create of
 // the agent may have made it. id is the record's ID for holds.
-func HoldPossibleDuplicate(p *plan.Planner, id crdt.RecordID) (held bool) {
+func HoldPossibleDuplicate(p *plan.Planner, id crdt.RecordID, own plan.OwnCreates) (held bool) {
 	if !p.Rec.CreatedBy.Self {
 		return false
 	}
-	suspect := slices.ContainsFunc(p.Local.LateCreates, func(in *plan.Intent) bool { return !plan.IsExpired(p, in) })
+	suspect := slices.ContainsFunc(own.Late, func(in *plan.Intent) bool { return !plan.IsExpired(p, in) })
 	if !p.Sys.Capabilities.Correlation {
-		suspect = suspect || slices.ContainsFunc(p.Local.Creates, (*plan.Intent).Ambiguous)
+		suspect = suspect || slices.ContainsFunc(own.Open, (*plan.Intent).Ambiguous)
 	} else if named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation); ok {
 		sh := p.Record(named).Shadow
 		suspect = sh != nil && sh.Created != model.Millis(p.Rec.Created) // a moved record keeps its time

@@ -22,8 +22,8 @@ const (
 
 // isForeignTo reports whether p.Rec, which the gate does not admit by itself, cannot be the result of a
 // create: it is older than that, or it is linked in another pact as the agent's own copy.
-func isForeignTo(p *plan.Planner, create *plan.Intent) bool {
-	return needsEvidence(p) && (predates(p, create, maxClockError) || p.Local.OtherPactsCopy)
+func isForeignTo(p *plan.Planner, create *plan.Intent, owner plan.Ownership) bool {
+	return needsEvidence(p) && (predates(p, create, maxClockError) || owner.OtherPactsCopy)
 }
 
 // predates reports whether p.Rec was created more than margin before a create was sent.
@@ -55,14 +55,14 @@ func isAdmittedByItself(p *plan.Planner) bool {
 
 // isUncertain reports whether only an operator can confirm that a create made p.Rec: the store has no
 // record of sending it, no attempt was sent in time, or the values differ.
-func isUncertain(p *plan.Planner, create *plan.Intent, inTime bool) bool {
-	return needsEvidence(p) && (create.MayExist || !inTime || mismatches(p, create) > 0)
+func isUncertain(p *plan.FieldPlanner, create *plan.Intent, inTime bool) bool {
+	return needsEvidence(p.Planner) && (create.MayExist || !inTime || mismatches(p, create) > 0)
 }
 
 // RevokeIfUpserted ends the link of p.Rec if the system answered a create with that record, although it
 // existed before and the gate does not admit it. Some APIs update a record with the same unique value, which
 // a partner chooses. RevokeIfUpserted reports whether it ended the link.
-func RevokeIfUpserted(p *plan.Planner) bool {
+func RevokeIfUpserted(p *plan.Planner, owner plan.Ownership) bool {
 	if !p.Shadow.Exempt {
 		return false
 	}
@@ -73,14 +73,13 @@ func RevokeIfUpserted(p *plan.Planner) bool {
 	if named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation); ok && named == in.Record && p.Rec.CreatedBy.Self {
 		return false
 	}
-	if !p.Local.Excluded && isAdmittedByItself(p) {
+	if !owner.Excluded && isAdmittedByItself(p) {
 		return false
 	}
-	if p.Rec.CreatedBy.Self && !p.Local.OtherPactsCopy { // the binding may have written the time of creation
+	if p.Rec.CreatedBy.Self && !owner.OtherPactsCopy { // the binding may have written the time of creation
 		return false
 	}
 	p.Do(plan.Unlink{Record: p.ID})
-	p.LinkDue = plan.LinkNotDue
 	holdUncertain(p, in, "the system answered the create with this older record, and may have changed it")
 	return true
 }

@@ -9,17 +9,17 @@ import (
 // FindOwnCreate returns the open create that made an unlinked record, or nil. done reports that the
 // record needs nothing else in this step: it is a duplicate, is held, or is read again once the result of a
 // create has arrived.
-func FindOwnCreate(p *plan.Planner) (own *plan.Intent, done bool) {
-	open, waiting := matchOpenCreate(p)
+func FindOwnCreate(p *plan.FieldPlanner, creates plan.OwnCreates, owner plan.Ownership) (own *plan.Intent, done bool) {
+	open, waiting := matchOpenCreate(p, creates.Open, owner)
 	if waiting {
 		p.WaitBriefly("the result of a create is outstanding")
 		return nil, true
 	}
-	unconfirmed := p.Local.LateCreates
-	possible := calledInTime(p, append([]*plan.Intent{open}, unconfirmed...)) // before matchLateCreate reopens one of them
-	own, done = matchLateCreate(p, open, unconfirmed)
+	unconfirmed := creates.Late
+	possible := calledInTime(p.Planner, append([]*plan.Intent{open}, unconfirmed...)) // before matchLateCreate reopens one of them
+	own, done = matchLateCreate(p, open, unconfirmed, owner)
 	if own != nil && isUncertain(p, own, possible[own.Record]) {
-		holdUncertain(p, own, "the system stores no correlation key")
+		holdUncertain(p.Planner, own, "the system stores no correlation key")
 		return nil, true
 	}
 	return own, done
@@ -27,16 +27,16 @@ func FindOwnCreate(p *plan.Planner) (own *plan.Intent, done bool) {
 
 // matchOpenCreate returns the open create that may have made an unlinked record. waits is true while
 // the result of that create is outstanding.
-func matchOpenCreate(p *plan.Planner) (own *plan.Intent, waits bool) {
+func matchOpenCreate(p *plan.FieldPlanner, open []*plan.Intent, owner plan.Ownership) (own *plan.Intent, waits bool) {
 	var candidates []*plan.Intent
-	for _, in := range p.Local.Creates {
+	for _, in := range open {
 		if in.Key != "" {
 			continue
 		}
-		if !p.Sys.Capabilities.Correlation && in.MayExist && !matchesCreate(p, in) {
+		if !p.Sys.Capabilities.Correlation && in.MayExist && !matchesCreate(p.Planner, in) {
 			continue // any other create is the only open one: see hasOpenKeylessCreate
 		}
-		if isForeignTo(p, in) {
+		if isForeignTo(p.Planner, in, owner) {
 			continue
 		}
 		if in.AwaitsDriver() {
@@ -54,7 +54,7 @@ func matchOpenCreate(p *plan.Planner) (own *plan.Intent, waits bool) {
 // matchLateCreate looks among the unconfirmed creates for one that made an unlinked record. open is the
 // open create that may have made it, or nil. The result is the open create to link the record
 // to, or nil; done means that the record needs nothing else in this step.
-func matchLateCreate(p *plan.Planner, open *plan.Intent, unconfirmed []*plan.Intent) (own *plan.Intent, done bool) {
+func matchLateCreate(p *plan.FieldPlanner, open *plan.Intent, unconfirmed []*plan.Intent, owner plan.Ownership) (own *plan.Intent, done bool) {
 	late := closestCreate(p, unconfirmed)
 	switch {
 	case late == nil, open != nil && (open.Record == late.Record || mismatches(p, open) <= mismatches(p, late)):
@@ -62,7 +62,7 @@ func matchLateCreate(p *plan.Planner, open *plan.Intent, unconfirmed []*plan.Int
 	case !p.Sys.Capabilities.Correlation && mismatches(p, late) > 0:
 		return nil, false // HoldPossibleDuplicate keeps it from being shared
 	}
-	if isForeignTo(p, late) {
+	if isForeignTo(p.Planner, late, owner) {
 		return nil, false
 	}
 	sh := p.Record(late.Record).Shadow
@@ -84,14 +84,14 @@ func matchLateCreate(p *plan.Planner, open *plan.Intent, unconfirmed []*plan.Int
 	}
 	d := &plan.Duplicate{Create: late, CreatedMillis: model.Millis(p.Rec.Created)}
 	p.Do(plan.SetDuplicate{Duplicate: d})
-	plan.ReportLateWrite(p, late.Record, "", "a late create made the duplicate "+string(p.Rec.Key))
+	plan.ReportLateWrite(p.Planner, late.Record, "", "a late create made the duplicate "+string(p.Rec.Key))
 	removeDuplicate(p, d)
 	return nil, true
 }
 
 // closestCreate returns the first of the creates among writes that has the fewest
 // mismatches with the record, or nil if there is no create.
-func closestCreate(p *plan.Planner, writes []*plan.Intent) (closest *plan.Intent) {
+func closestCreate(p *plan.FieldPlanner, writes []*plan.Intent) (closest *plan.Intent) {
 	for _, in := range writes {
 		if in.Kind == connectors.WriteCreate && (closest == nil || mismatches(p, in) < mismatches(p, closest)) {
 			closest = in
@@ -102,7 +102,7 @@ func closestCreate(p *plan.Planner, writes []*plan.Intent) (closest *plan.Intent
 
 // mismatches counts the fields of a create that the record did not start with, ignoring
 // differences that a system's normalization can cause.
-func mismatches(p *plan.Planner, create *plan.Intent) (n int) {
+func mismatches(p *plan.FieldPlanner, create *plan.Intent) (n int) {
 	for f, w := range create.Fields.All() {
 		if f.IsPart() {
 			continue // systems spell the elements of sets in their own way
@@ -138,7 +138,7 @@ func matchesCreate(p *plan.Planner, in *plan.Intent) bool {
 
 // SwapLateCreate handles a record that was linked to an open create although an earlier attempt
 // with other values made it. The two attempts exchange their fields.
-func SwapLateCreate(p *plan.Planner, in *plan.Intent) {
+func SwapLateCreate(p *plan.FieldPlanner, in *plan.Intent) {
 	late := closestCreate(p, append([]*plan.Intent{in}, p.Unconfirmed()...))
 	if late == in || in.Receipt.Key != "" {
 		return

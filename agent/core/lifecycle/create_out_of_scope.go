@@ -25,23 +25,23 @@ const (
 // If a sibling binding syncs p.Rec, as when one table has two record types, an unsubscribe of such a
 // record is written to it. Other members can write to it through that binding anyway. The hold's
 // Version then names the unsubscribe, so that it is written once and a later opt-in stays.
-func HoldOutOfScope(p *plan.Planner, id crdt.RecordID, a plan.Admission) {
+func HoldOutOfScope(p *plan.FieldPlanner, id crdt.RecordID, a plan.Admission, siblings map[string]plan.Claim) {
 	if p.IsMerged(id) || p.Record(id).Write != nil {
 		return
 	}
 	life := p.Life(id)
-	if life.IsZero() || p.Pact.CheckFeedOp(&life.Op) != "" || plan.IsDeleted(&life) || checkEarlierLink(p, id, &life) {
+	if life.IsZero() || p.Pact.CheckFeedOp(&life.Op) != "" || plan.IsDeleted(&life) || checkEarlierLink(p.Planner, id, &life) {
 		return // it does not wait for a create
 	}
 	old, _ := p.Hold(id, "")
-	sibling := siblingOf(p)
-	h := outOfScopeHold(p, id, sibling, a)
+	sibling := siblingOf(p.Planner, siblings)
+	h := outOfScopeHold(p.Planner, id, sibling, a)
 	h.Version = life.Op.ID()
 	unsubscribe, writes := planUnsubscribe(p, id)
 	isHeld := old.Code == h.Code
 	isDone := isHeld && old.Key == h.Key && old.Version == unsubscribe.Op.ID()
 	mustWrite := sibling != "" && len(writes) > 0 && !isDone
-	if isRetired(p, id, sibling) && (!isHeld || !mustWrite) {
+	if isRetired(p.Planner, id, sibling) && (!isHeld || !mustWrite) {
 		p.CloseHoldWithCode(id, h.Code)
 		return
 	}
@@ -57,13 +57,13 @@ func HoldOutOfScope(p *plan.Planner, id crdt.RecordID, a plan.Admission) {
 	if p.OpenHold(h); !mustWrite {
 		return
 	}
-	startUnsubscribe(p, &unsubscribe, writes)
+	startUnsubscribe(p.Planner, &unsubscribe, writes)
 }
 
 // siblingOf returns the sibling system whose binding syncs p.Rec, or "".
-func siblingOf(p *plan.Planner) string {
+func siblingOf(p *plan.Planner, claims map[string]plan.Claim) string {
 	for _, name := range p.Sys.Siblings {
-		claim, known := p.Local.Siblings[name]
+		claim, known := claims[name]
 		if known && !p.Rec.Deleted && plan.Admit(&plan.Context{Sys: p.Config.Systems[name], Rec: p.Rec}, claim).Verdict == plan.Admitted {
 			return name
 		}
@@ -122,7 +122,7 @@ func isRetired(p *plan.Planner, id crdt.RecordID, sibling string) bool {
 
 // planUnsubscribe returns the newest unsubscribe of a shared record that the binding receives, or a
 // zero register, and the local values that p.Rec lacks for all of them.
-func planUnsubscribe(p *plan.Planner, id crdt.RecordID) (newest crdt.Register, writes map[string]value.Value) {
+func planUnsubscribe(p *plan.FieldPlanner, id crdt.RecordID) (newest crdt.Register, writes map[string]value.Value) {
 	b, writes := p.Sys.Binding, map[string]value.Value{}
 	for _, f := range b.Fields() {
 		r := p.Desired(p.KeyOf(id, f))

@@ -2,7 +2,6 @@ package lifecycle
 
 import (
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -12,7 +11,7 @@ const CodeDeclined = "record.declined"
 
 // deferOrDecline reports whether a shared record must not be created in the system, for now or as long as its values stay
 // the same. Every change of them enqueues it again. life is its lifecycle register.
-func deferOrDecline(p *plan.Planner, life *crdt.Register) bool {
+func deferOrDecline(p *CreateInput, life *crdt.Register) bool {
 	if p.Sys.Intake == nil {
 		return false
 	}

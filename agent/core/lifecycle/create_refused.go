@@ -114,7 +114,7 @@ func suspectOf(p *plan.Planner, f crdt.Field, blamed string) suspect {
 
 // HandleRefusedCreate handles a create, or the lookup before it, that the system refused. It tries again with
 // fewer fields, or else holds the record.
-func HandleRefusedCreate(p *plan.Planner, in *plan.Intent, fault model.Fault) {
+func HandleRefusedCreate(p *plan.Planner, in *plan.Intent, fault model.Fault, refs plan.RefusedReferences) {
 	if !strings.Contains(fault.Message, fault.Field) { // the hold is on the whole record
 		fault.Message = fault.Field + ": " + fault.Message
 	}
@@ -126,21 +126,21 @@ func HandleRefusedCreate(p *plan.Planner, in *plan.Intent, fault model.Fault) {
 		return
 	}
 	var missing []string
-	for _, d := range p.Shared.MissingKeys { // the arrival of its target retries the create
+	for _, d := range refs.MissingKeys { // the arrival of its target retries the create
 		p.Do(plan.Await{Until: d.Until[0], Referrer: plan.SharedPlace(p.System, p.ID)})
 		missing = append(missing, string(d.Field))
 	}
 	cyclic := len(missing) > 0 && fault.ForeignKey // rows of a cycle are created first, and refer to each other later
 	switch {
-	case p.Shared.KeyRequired, cyclic && p.Record(p.ID).Holds.Search != nil: // the system has refused the row without them too
+	case refs.KeyRequired, cyclic && p.Record(p.ID).Holds.Search != nil: // the system has refused the row without them too
 		holdRefused(p, in, &fault)
 	case cyclic:
 		deferFields(p, in, missing, fault.Message)
 		enqueueFirst(p)
-	case p.Shared.Arrived != "":
-		p.CloseHold(p.ID, p.Shared.Arrived)
+	case refs.Arrived != "":
+		p.CloseHold(p.ID, refs.Arrived)
 		enqueueFirst(p)
-	case p.Shared.TargetMissing, fault.ForeignKey, !retryWithFewerFields(p, in, &fault): // without its type, a subtask would become a task
+	case refs.TargetMissing, fault.ForeignKey, !retryWithFewerFields(p, in, &fault): // without its type, a subtask would become a task
 		holdRefused(p, in, &fault)
 	}
 }
@@ -225,7 +225,7 @@ const failedMessage = "the system failed to create the record, with a server err
 // holdIfKeepsFailing treats a create as refused if several attempts, of which in is the last, were ambiguous
 // and had no effect. Each attempt waits for its deadline, so the fields are searched only once, and the
 // record is held meanwhile.
-func holdIfKeepsFailing(p *plan.Planner, in *plan.Intent) {
+func holdIfKeepsFailing(p *CreateInput, in *plan.Intent) {
 	if !in.Ambiguous() || in.Reply == plan.ReplyBounced {
 		return
 	}
@@ -239,11 +239,11 @@ func holdIfKeepsFailing(p *plan.Planner, in *plan.Intent) {
 	// After a timeout or a crash, which say nothing about the fields, these attempts have all of them.
 	repeat := len(attempts) <= maxFailedCreates+len(invalidStages)
 	if repeat && in.Reply == plan.ReplyFailed {
-		repeat = retryWithFewerFields(p, in, &model.Fault{Message: failedMessage})
+		repeat = retryWithFewerFields(p.Planner, in, &model.Fault{Message: failedMessage})
 	}
-	holdCreate(p, in, model.CodeFailed, &model.Fault{Message: failedMessage})
+	holdCreate(p.Planner, in, model.CodeFailed, &model.Fault{Message: failedMessage})
 	if !repeat {
-		endSearch(p, in)
+		endSearch(p.Planner, in)
 		return
 	}
 	h, _ := p.Hold(in.Record, "")

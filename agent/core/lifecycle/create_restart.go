@@ -9,7 +9,7 @@ import (
 
 // createOrLookUp creates a record, but first looks for it if the store may have lost the intent of
 // an earlier create.
-func createOrLookUp(p *plan.Planner, in *plan.Intent, life *crdt.Register) {
+func createOrLookUp(p *CreateInput, in *plan.Intent, life *crdt.Register) {
 	restored := plan.MayPredateRestore(&p.Feed, life)
 	if !restored && !predatesStart(p, life) {
 		startCreate(p, in)
@@ -27,7 +27,7 @@ func createOrLookUp(p *plan.Planner, in *plan.Intent, life *crdt.Register) {
 
 // isSharedSinceStart reports whether this run has shared a record that is newer than the run. Its op has no place in the feed yet, and
 // would count as older than the restore. The lookup then suffices, and the create need not wait for an earlier one to show.
-func isSharedSinceStart(p *plan.Planner, life *crdt.Register) bool {
+func isSharedSinceStart(p *CreateInput, life *crdt.Register) bool {
 	started := max(p.Feed.RestartMillis, plan.IncarnationMillis(p.Self.Incarnation))
 	return p.Sys.Capabilities.Correlation && life.Op.Author == p.Author() && life.Op.Stamp.Millis()+p.Self.AheadMillis > started
 }
@@ -38,7 +38,7 @@ func isSharedSinceStart(p *plan.Planner, life *crdt.Register) bool {
 // The hub cannot detect a stale store if it received no op since the backup, and a create precedes
 // the op for its link. So after every start but the first, such a record is looked up before it is
 // created.
-func predatesStart(p *plan.Planner, life *crdt.Register) bool {
+func predatesStart(p *CreateInput, life *crdt.Register) bool {
 	switch {
 	case p.Feed.RestartMillis == 0 || !p.Sys.Capabilities.Correlation:
 		return false
@@ -55,12 +55,12 @@ const maxRestartWait = 15 * time.Second
 // deferCreateAfterRestart postpones a record that predates the start until the system's search
 // includes everything created before it, and reports whether it did. Newer records are created at
 // once.
-func deferCreateAfterRestart(p *plan.Planner) bool {
+func deferCreateAfterRestart(p *CreateInput) bool {
 	c, restart := &p.Sys.Capabilities, p.Feed.RestartMillis
 	searchable := restart + min(c.MaxStaleness, maxRestartWait).Milliseconds()
 	if c.MaxStaleness == 0 || p.Now >= searchable || !predatesStart(p, new(p.Life(p.ID))) {
 		return false
 	}
-	RevisitCreate(p, searchable, "the system's search may still lack a create from before Entente started")
+	RevisitCreate(p.Planner, searchable, "the system's search may still lack a create from before Entente started")
 	return true
 }

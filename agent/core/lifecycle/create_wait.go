@@ -31,8 +31,8 @@ func OtherAgent(p *plan.Planner, id crdt.RecordID) string {
 }
 
 // awaitAdoption reports whether the record must not be created, because it had a local one before, which may still exist.
-func awaitAdoption(p *plan.Planner) bool {
-	switch s := &p.Shared; {
+func awaitAdoption(p *CreateInput) bool {
+	switch s := p.Shared; {
 	case len(s.Adoptable) > 0:
 		for _, local := range s.Adoptable {
 			p.Enqueue(model.KeyItem(local.Key)) // the read links it, if the gate admits it
@@ -47,8 +47,8 @@ func awaitAdoption(p *plan.Planner) bool {
 
 // holdIfDeletedBetween holds a record whose local one is gone since an earlier sync. A table that only receives, or that has none of
 // its former rows, is meant to be filled again.
-func holdIfDeletedBetween(p *plan.Planner, life crdt.OpID) bool {
-	s := &p.Shared
+func holdIfDeletedBetween(p *CreateInput, life crdt.OpID) bool {
+	s := p.Shared
 	if s.Former == shadow.FormerNone || s.HasKey && (p.Sys.KeepsDeletes || !p.State.HasFormerRows) {
 		return false
 	}
@@ -59,7 +59,7 @@ func holdIfDeletedBetween(p *plan.Planner, life crdt.OpID) bool {
 }
 
 // holdIfCopyMayExist holds a record whose copy a restore may have unlinked, until an operator links the two or retries the hold.
-func holdIfCopyMayExist(p *plan.Planner, life crdt.OpID) bool {
+func holdIfCopyMayExist(p *CreateInput, life crdt.OpID) bool {
 	d := p.Record(p.ID).Holds.Decision("")
 	if p.Shared.LostCopy == "" || d.Kind == model.Retried && d.Code == model.CodeLinkUncertain {
 		return false
@@ -71,7 +71,7 @@ func holdIfCopyMayExist(p *plan.Planner, life crdt.OpID) bool {
 	return true
 }
 
-func awaitFirstListing(p *plan.Planner) {
+func awaitFirstListing(p *CreateInput) {
 	// A millisecond for each queued item neither delays a small first load, nor slows down a large one with retries.
 	delay := max(min(p.State.Items, p.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
 	p.WaitUntil(p.Now+delay, "the system's existing records are read first")
@@ -79,8 +79,8 @@ func awaitFirstListing(p *plan.Planner) {
 
 // awaitKeyMatch reports whether the record must not be created yet, because a local one may have the same natural key. life is the
 // version of its lifecycle register, as in the functions below.
-func awaitKeyMatch(p *plan.Planner, life crdt.OpID) bool {
-	switch s := &p.Shared; {
+func awaitKeyMatch(p *CreateInput, life crdt.OpID) bool {
+	switch s := p.Shared; {
 	case !s.HasKey:
 		return false
 	case !s.Scanned:
@@ -90,7 +90,7 @@ func awaitKeyMatch(p *plan.Planner, life crdt.OpID) bool {
 	case len(s.Unlinked) > 0:
 		p.Enqueue(model.KeyItem(s.Unlinked[0].Key)) // the read links it, or opens the hold of one that is out of scope
 		if !s.Unlinked[0].OutOfScope && p.Pact.PrimaryKey {
-			AwaitUnlinkedRow(p)
+			AwaitUnlinkedRow(p.Planner)
 		} else if !s.Unlinked[0].OutOfScope {
 			p.WaitLonger("a local record has its natural key")
 		}
@@ -100,7 +100,7 @@ func awaitKeyMatch(p *plan.Planner, life crdt.OpID) bool {
 	return true
 }
 
-func holdIfKeyLinked(p *plan.Planner, life crdt.OpID) bool {
+func holdIfKeyLinked(p *CreateInput, life crdt.OpID) bool {
 	for _, id := range p.Shared.Rivals {
 		if sh := p.Record(id).Shadow; sh != nil {
 			p.OpenHold(model.Hold{
@@ -118,7 +118,7 @@ func NameOf(sh *shadow.Record) string { return cmp.Or(sh.Number, string(sh.Key))
 
 // awaitRivalRows reports whether another record has the primary key, or has its row here. It then ends that link, unless the row is
 // about to be written or deleted.
-func awaitRivalRows(p *plan.Planner) bool {
+func awaitRivalRows(p *CreateInput) bool {
 	if p.Shared.Owner != p.ID {
 		return true // until its site gives it up, or the owner is deleted
 	}
@@ -150,7 +150,7 @@ func AwaitUnlinkedRow(p *plan.Planner) {
 
 // mergeWithSameRecord reports whether the system has the record already under another natural key; see pact.Field.Identifies. The two
 // shared records are then merged. If the site may not merge, or several local records match, it opens a hold.
-func mergeWithSameRecord(p *plan.Planner, life crdt.OpID) bool {
+func mergeWithSameRecord(p *CreateInput, life crdt.OpID) bool {
 	same := p.Shared.Same
 	if len(same) == 0 {
 		return false
@@ -176,8 +176,8 @@ func mergeWithSameRecord(p *plan.Planner, life crdt.OpID) bool {
 
 // awaitDecision reports whether a record that existed in its origin must not be created, because it waits for the decision between
 // copying and linking, or is linked to the only local one that matches it. It holds one that matches several, or whose number is unknown.
-func awaitDecision(p *plan.Planner, life *crdt.Register) bool {
-	s, phase, it := &p.Shared, model.Phase(p.State.GetExisting().GetPhase()), model.RecordItem(p.ID)
+func awaitDecision(p *CreateInput, life *crdt.Register) bool {
+	s, phase, it := p.Shared, model.Phase(p.State.GetExisting().GetPhase()), model.RecordItem(p.ID)
 	if !s.Existed || phase == model.PhaseFirst || phase == model.PhaseCopy || phase.IsUndecided() && s.NoneHere {
 		return false
 	}
@@ -213,7 +213,7 @@ const valueGrace = 30 * time.Second
 
 // awaitReference reports whether the target of a reference does not exist here, and the reference is required or the target's type
 // precedes the record's own. The hold is quiet while the agent creates the target.
-func awaitReference(p *plan.Planner, life crdt.OpID) bool {
+func awaitReference(p *CreateInput, life crdt.OpID) bool {
 	h, d := model.Hold{Record: p.ID, Code: model.CodeRefWaiting, Version: life}, p.Shared.Reference
 	switch {
 	case d == nil:

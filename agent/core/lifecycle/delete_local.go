@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -14,19 +15,19 @@ import (
 
 // CaptureDelete handles a record that the system reports as deleted. It emits the delete if the
 // pact and the binding permit that. Otherwise it restores the row if the binding asks for that, or else opens a hold.
-func CaptureDelete(p *plan.Planner) {
+func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 	if in := p.OpenWrite(); in != nil && in.Kind == connectors.WriteCreate && !in.MayExist { // deleted before it was read back
 		plan.AdoptCreated(p, in) // the user saw the versions that the create wrote
 	}
-	cleanUpAfterDelete(p)
+	cleanUpAfterDelete(p.Planner)
 	if p.Shadow.State() != shadow.Synced {
 		return
 	}
 	p.EditShadow().Updated, p.EditShadow().Revision = model.Millis(p.Rec.Updated), p.Rec.Revision
 	life := p.Life(p.ID)
-	if newKey := p.Deletion.Replacement; newKey != "" {
+	if d.Replacement != "" {
 		detach(p, model.CodeMaybeMoved)
-		p.Enqueue(model.KeyItem(newKey))
+		p.Enqueue(model.KeyItem(d.Replacement))
 		return
 	}
 	if plan.IsDeleted(&life) {
@@ -34,17 +35,16 @@ func CaptureDelete(p *plan.Planner) {
 		p.DropApproval(p.Shadow.ID, "")
 		return
 	}
-	sends := p.Deletion.Sends
-	if holdDelete(p, &life, sends) {
+	if holdDelete(p, &life, d) {
 		return
 	}
-	if !sends && p.Sys.RestoresDeletes && p.Sys.Creates() {
+	if !d.Sends && p.Sys.RestoresDeletes && p.Sys.Creates() {
 		p.Do(plan.RewriteReferrers) // a database without foreign keys still has the rows that refer to this one
-		recreateRow(p)
+		recreateRow(p.Planner)
 		return
 	}
 	detach(p)
-	if sends {
+	if d.Sends {
 		emitDelete(p, &life)
 		return
 	}
@@ -52,27 +52,27 @@ func CaptureDelete(p *plan.Planner) {
 		p.Do(plan.ReportAbsent{})
 	}
 	h := p.OutgoingHold(model.CodeDeletedHere, "the record was deleted here, but the deletion is not synced; the other systems keep it")
-	h.Quiet = plan.EndsQuietly(p, h.Code)
+	h.Quiet = plan.EndsQuietly(p.Planner, h.Code)
 	p.OpenHold(h)
 }
 
 // detach marks the local record as deleted in its shadow, and closes the record's hold if it has
 // one of the codes.
-func detach(p *plan.Planner, codes ...string) {
+func detach(p *plan.FieldPlanner, codes ...string) {
 	noteDeleted(p)
-	closeReferenceHolds(p)
+	closeReferenceHolds(p.Planner)
 	p.CloseHoldWithCode(p.Shadow.ID, codes...)
 }
 
 // holdDelete opens a hold if a local deletion must not be processed yet, and reports whether it did.
-func holdDelete(p *plan.Planner, life *crdt.Register, sends bool) bool {
-	if held := holdLateDelete(p); held || !sends {
+func holdDelete(p *plan.FieldPlanner, life *crdt.Register, d plan.LocalDeletion) bool {
+	if held := holdLateDelete(p.Planner); held || !d.Sends {
 		return held
 	}
-	if deferDeleteIfMoving(p) {
+	if deferDeleteIfMoving(p.Planner, d.Listed) {
 		return true
 	}
-	if p.Released && p.Sys.Capabilities.Table { // an operator has approved it
+	if p.RestoreAccepted && p.Sys.Capabilities.Table { // an operator has approved it
 		return false
 	}
 	h := p.OutgoingHold("", "more records were deleted here within an hour than the limit allows")
@@ -84,7 +84,7 @@ func holdDelete(p *plan.Planner, life *crdt.Register, sends bool) bool {
 }
 
 // emitDelete emits a record's delete, with the version of each field that the system had.
-func emitDelete(p *plan.Planner, life *crdt.Register) {
+func emitDelete(p *plan.FieldPlanner, life *crdt.Register) {
 	seen := plan.SeenVersions(p)
 	p.Overwrite(life, &plan.Op{
 		Key: p.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{Deleted: true, Seen: seen}.Value(),
@@ -124,7 +124,7 @@ func holdLateDelete(p *plan.Planner) (held bool) {
 
 // deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
 // it holds the delete and schedules another read.
-func deferDeleteIfMoving(p *plan.Planner) bool {
+func deferDeleteIfMoving(p *plan.Planner, listed bool) bool {
 	if len(p.Pact.Key) == 0 || p.Pact.PrimaryKey { // a row's local key is its primary key
 		return false
 	}
@@ -141,7 +141,7 @@ func deferDeleteIfMoving(p *plan.Planner) bool {
 		p.BackOff(0, MoveWait(&p.Sys.Capabilities), "the next listing may show the record under another key")
 		return true
 	}
-	if !p.Deletion.Listed {
+	if !listed {
 		p.WaitLonger("the next listing may show the record under another key")
 		return true
 	}
@@ -216,9 +216,9 @@ func presenceOf(p *plan.Planner) value.Value {
 
 // DropIncoming closes the holds of the received changes that a record will never get, because it is closed for good. The
 // holds about withdrawn content stay.
-func DropIncoming(p *plan.Planner) {
+func DropIncoming(p *entries.Planner) {
 	ids := []crdt.RecordID{p.ID}
-	for _, child := range p.Entries.Children[p.Shadow.Shared()] {
+	for _, child := range p.Children[p.Shadow.Shared()] {
 		ids = append(ids, p.AliasOf(child))
 	}
 	for _, id := range ids {

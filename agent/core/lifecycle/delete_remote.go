@@ -18,10 +18,10 @@ import (
 // whether the record is live, so that its fields may be written. The record must have been read
 // and must not be paused. reentered is set if it came back into scope with this read.
 // debounced means that an edit of the record is being debounced.
-func Reconcile(p *plan.Planner, reentered, debounced bool) (live bool) {
+func Reconcile(p *entries.Planner, d *plan.RemoteDeletion, reentered, debounced bool) (live bool) {
 	life := p.Life(p.ID)
 	if life.IsZero() { // only partly shared before the outbox was lost
-		EmitCreated(p, &life)
+		EmitCreated(p.Planner, &life)
 		p.Requeue()
 		return false
 	}
@@ -38,13 +38,13 @@ func Reconcile(p *plan.Planner, reentered, debounced bool) (live bool) {
 		p.CloseHoldWithCode(p.Shadow.ID, model.CodeDeletedElsewhere, model.CodeReferenced)
 		return true
 	}
-	applyRemoteDelete(p, &life, &l, undeleted || reentered)
+	applyRemoteDelete(p, d, &life, &l, undeleted || reentered)
 	return false
 }
 
 // applyRemoteDelete applies the delete policy to a record that is deleted in the pact, or opens a
 // hold. returned is set if the record was restored here, or came back into scope, with this read.
-func applyRemoteDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle, returned bool) {
+func applyRemoteDelete(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Register, l *crdt.Lifecycle, returned bool) {
 	if life.Origin.IsZero() {
 		return // deleted in another system of this agent; wait for the hub
 	}
@@ -55,7 +55,7 @@ func applyRemoteDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle, 
 	}
 	reason := reasonToHoldDelete(p, life, l, returned)
 	if reason == "" {
-		applyDeletePolicy(p, life)
+		applyDeletePolicy(p, d, life)
 		return
 	}
 	h.Message = "another side deleted this record" + reason
@@ -65,7 +65,7 @@ func applyRemoteDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle, 
 // reasonToHoldDelete returns why an operator must decide on a remote delete, as the end of a
 // sentence, or "" if the delete policy can be applied. A delete must not destroy a change that its
 // author had not seen.
-func reasonToHoldDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle, returned bool) string {
+func reasonToHoldDelete(p *entries.Planner, life *crdt.Register, l *crdt.Lifecycle, returned bool) string {
 	switch policy := &p.Sys.OnDelete; {
 	case policy.NeedsOperator():
 		return "; the local copy stays until an operator decides"
@@ -77,13 +77,13 @@ func reasonToHoldDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle,
 	if hasEditUnseenByDelete(p, life, l) {
 		return " before it received a later edit"
 	}
-	if hasLosingLocalEdit(p, l) {
+	if hasLosingLocalEdit(p.Planner, l) {
 		return ", but an edit made here had lost a conflict"
 	}
-	if slices.ContainsFunc(syncHolds(p), func(h *model.Hold) bool { return h.Outgoing }) {
+	if slices.ContainsFunc(syncHolds(p.Planner), func(h *model.Hold) bool { return h.Outgoing }) {
 		return ", but an edit made here is still waiting"
 	}
-	if p.Sys.OnDelete.Delete && changedSinceDelete(p, life) {
+	if p.Sys.OnDelete.Delete && changedSinceDelete(p.Planner, life) {
 		return ", but it was changed here since"
 	}
 	return ""
@@ -91,7 +91,7 @@ func reasonToHoldDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle,
 
 // hasEditUnseenByDelete reports whether the pact has a value or an entry of the record that the
 // author of its delete had not seen.
-func hasEditUnseenByDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle) bool {
+func hasEditUnseenByDelete(p *entries.Planner, life *crdt.Register, l *crdt.Lifecycle) bool {
 	feed := &p.Feed
 	received := p.Registers(p.Key("")).Received.Fields(func(crdt.Field) bool { return true })
 	for _, f := range append(received, p.Sys.Binding.Fields()...) {
@@ -100,7 +100,7 @@ func hasEditUnseenByDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecyc
 			return true
 		}
 	}
-	for _, child := range p.Entries.Children[p.Shadow.ID] {
+	for _, child := range p.Children[p.Shadow.ID] {
 		for i := range p.Pact.Fields {
 			if !p.Pact.Fields[i].Type.IsCollection() {
 				continue
@@ -159,10 +159,10 @@ func ChangedSince(p *plan.Planner, own int64, stamp crdt.Stamp) bool {
 
 // applyDeletePolicy starts the next write that the delete policy requires: first the comment, then
 // the field update or the delete.
-func applyDeletePolicy(p *plan.Planner, life *crdt.Register) {
+func applyDeletePolicy(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Register) {
 	policy := &p.Sys.OnDelete
-	note := DeleteCommentID(p, life)
-	_, commented := p.Entries.Links.Of(note)
+	note := DeleteCommentID(p.Planner, life)
+	_, commented := p.Links.Of(note)
 	commented = commented || hasDeleteComment(p, life)
 	h, _ := p.Hold(p.Shadow.ID, "")
 	retried := h.Code == model.CodeReferenced && h.Version == life.Op.ID()
@@ -184,13 +184,13 @@ func applyDeletePolicy(p *plan.Planner, life *crdt.Register) {
 	}
 	writes := policy.Writes(p.Rec.Fields)
 	if !policy.Delete && len(writes) == 0 {
-		keepDeletedRecord(p, policy.Set)
+		keepDeletedRecord(p.Planner, policy.Set)
 		return
 	}
 	version := p.VersionOf(life)
 	var unblocking map[string]value.Value
 	if policy.Delete && retried {
-		unblocking = planUnblocking(p)
+		unblocking = planUnblocking(p.Planner, d)
 	}
 	if len(unblocking) > 0 {
 		writes = unblocking
@@ -198,7 +198,7 @@ func applyDeletePolicy(p *plan.Planner, life *crdt.Register) {
 	in.Kind = connectors.WriteUpdate
 	in.Fields.Set(crdt.FieldLifecycle, plan.FieldWrite{Writes: shadow.TupleFrom(writes), Version: version})
 	if policy.Delete && len(unblocking) == 0 {
-		if deferDeleteIfReferenced(p, life) {
+		if deferDeleteIfReferenced(p.Planner, life, d.Referrers) {
 			return
 		}
 		in.Kind = connectors.WriteDelete
@@ -212,17 +212,16 @@ const quietDeleteAttempts = 6
 
 // deferDeleteIfReferenced puts off the delete of a record to which a synced record refers, and reports
 // whether it did. The deletes and edits of such records arrive in no particular order.
-func deferDeleteIfReferenced(p *plan.Planner, life *crdt.Register) bool {
-	referrer, more := p.Deletion.Referrer, p.Deletion.MoreReferrers
-	if referrer == "" && !more {
+func deferDeleteIfReferenced(p *plan.Planner, life *crdt.Register, referrers plan.Referrers) bool {
+	if referrers.First == "" && !referrers.Unchecked {
 		return false
 	}
 	h := model.Hold{Record: p.Shadow.ID, Key: p.Shadow.Key, Version: life.Op.ID()}
-	if more {
+	if referrers.Unchecked {
 		retryDelete(p, h, 0, "other records may refer to it")
 		return true
 	}
-	retryDelete(p, h, p.Attempts, referrer+" refers to it; it is deleted here once no synced record does")
+	retryDelete(p, h, p.Attempts, referrers.First+" refers to it; it is deleted here once no synced record does")
 	return true
 }
 
@@ -259,7 +258,7 @@ func keepDeletedRecord(p *plan.Planner, written map[string]value.Value) {
 
 // hasDeleteComment reports whether a record has the comment for this delete although a rebuilt or
 // stale store has no entry link for it.
-func hasDeleteComment(p *plan.Planner, life *crdt.Register) bool {
+func hasDeleteComment(p *entries.Planner, life *crdt.Register) bool {
 	return p.Self.IsRecovered() && slices.ContainsFunc(p.Rec.Comments(), func(c connectors.Entry) bool {
 		at := c.At.Add(entries.MaxOrphanTimeDiff-p.ClockAhead).UnixMilli() - p.Self.AheadMillis
 		return entries.IsDeleteComment(p, connectors.Comments, &c) && at >= life.Op.Stamp.Millis()
@@ -292,7 +291,7 @@ func ConfirmDeleteWrite(p *plan.Planner, in *plan.Intent) {
 
 // ConfirmOwnDelete detaches a synced record that a read did not find if the agent was deleting it,
 // and reports whether it was.
-func ConfirmOwnDelete(p *plan.Planner) bool {
+func ConfirmOwnDelete(p *plan.FieldPlanner) bool {
 	in := p.Record(p.ID).Write
 	if in == nil || in.Kind != connectors.WriteDelete {
 		return false
@@ -303,7 +302,7 @@ func ConfirmOwnDelete(p *plan.Planner) bool {
 	noteDeleted(p)
 	p.Journal(p.ID, journal.Line{Kind: journal.DeletedElsewhere, Op: in.Fields.Get(crdt.FieldLifecycle).Version.ID})
 	p.CloseWrite(in)
-	closeReferenceHolds(p)
+	closeReferenceHolds(p.Planner)
 	p.CloseHold(p.ID, "")
 	p.Do(plan.StopSyncing)
 	p.DropApproval(p.ID, "")
@@ -312,12 +311,12 @@ func ConfirmOwnDelete(p *plan.Planner) bool {
 
 // detachIfDeletedElsewhere detaches a synced record that a read did not find if another site has deleted
 // it, and reports whether it did. A record that was only hidden counts as restored when it is back.
-func detachIfDeletedElsewhere(p *plan.Planner) bool {
+func detachIfDeletedElsewhere(p *plan.FieldPlanner) bool {
 	life := p.Life(p.ID)
 	if life.IsZero() || !plan.IsDeleted(&life) || p.Pact.CheckFeedOp(&life.Op) != "" {
 		return false
 	}
-	cleanUpAfterDelete(p)
+	cleanUpAfterDelete(p.Planner)
 	detach(p, model.CodeDeletedElsewhere, model.BrakeDeleteIn.Code())
 	p.DropApproval(p.ID, "")
 	return true
@@ -358,7 +357,7 @@ func DeleteCommentID(p *plan.Planner, life *crdt.Register) crdt.RecordID {
 
 // ConfirmMissing detaches a synced record that a read failed to return if the agent or another site has deleted it, and reports whether
 // it has. The hold of a restored record stays.
-func ConfirmMissing(p *plan.Planner, fault *model.Fault) bool {
+func ConfirmMissing(p *plan.FieldPlanner, fault *model.Fault) bool {
 	if ConfirmOwnDelete(p) {
 		return true
 	}

@@ -21,12 +21,21 @@ const (
 	RestoreAccepted                      // an operator accepted the older state, which counts as an edit
 )
 
+// RestoreInput is what [DetectRestore] reads: a linked record with its fields and its entries.
+type RestoreInput struct {
+	*plan.Planner
+	Fields  *plan.FieldPlanner
+	Entries *entries.Planner
+	// KeyUsedBefore is true if an earlier row had this row's primary key. It is set only in a table that has just gone back in time.
+	KeyUsedBefore bool
+}
+
 // DetectRestore holds a record that is in an older state than at the last read, as after its system
 // was restored from a backup. The old values are not edits, and a write would be based on state that
 // no longer exists. The hold closes by itself if the record matches its shadow again, as it does
 // after a stale read from a replica. Of a row, only the changes that its database has missed are held.
 // Paused records are not checked.
-func DetectRestore(p *plan.Planner) RestoreResult {
+func DetectRestore(p *RestoreInput) RestoreResult {
 	if p.Shadow.State().IsPaused() {
 		return RestoreNone
 	}
@@ -46,19 +55,19 @@ func DetectRestore(p *plan.Planner) RestoreResult {
 	}
 	h, _ := p.Hold(p.Shadow.ID, "")
 	held := h.Code == model.BrakeRestored.Code() || h.Code == model.CodeReplaced
-	if !held && !plan.IsOlderThanShadow(p.Context) && !isRestoreApproved(p) {
+	if !held && !plan.IsOlderThanShadow(p.Context) && !isRestoreApproved(p.Planner) {
 		return RestoreNone
 	}
-	if !entries.CollectionsDiffer(p) && !p.Rec.Deleted && !plan.DiffersFromShadow(p.Context) {
+	if !entries.CollectionsDiffer(p.Entries) && !p.Rec.Deleted && !plan.DiffersFromShadow(p.Context) {
 		if held {
 			p.CloseHold(p.ID, "")
-		} else if isRestoreApproved(p) {
+		} else if isRestoreApproved(p.Planner) {
 			p.DropApproval(p.ID, "")
 		}
 		return RestoreNone
 	}
 	if !held || !p.IsSkipped(&h) {
-		return applyRestoreBrake(p, held)
+		return applyRestoreBrake(p.Entries, held)
 	}
 	if discardRestoredState(p) {
 		return RestorePending
@@ -84,7 +93,7 @@ func forgetWrites(p *plan.Planner) (waiting bool) {
 
 // applyRestoreBrake holds a restored record, or accepts its state if an operator released it. held
 // is set if the record has the hold already.
-func applyRestoreBrake(p *plan.Planner, held bool) RestoreResult {
+func applyRestoreBrake(p *entries.Planner, held bool) RestoreResult {
 	approval := p.Record(p.ID).Holds.Approval("")
 	switch stopped := p.ApplyBrake(model.BrakeRestored, p.OutgoingHold("", "the system shows an older state of this record than before, as after a restored backup")); {
 	case stopped && held:
@@ -108,15 +117,15 @@ func isRestoreApproved(p *plan.Planner) bool {
 // discardRestoredState resets the shadow of a restored record so that the pact's values overwrite
 // the local ones. more reports that this takes another read, because a write is in flight or
 // entries.RelinkEntries needs another batch.
-func discardRestoredState(p *plan.Planner) (more bool) {
-	if forgetWrites(p) || entries.RelinkEntries(p, true) {
+func discardRestoredState(p *RestoreInput) (more bool) {
+	if forgetWrites(p.Planner) || entries.RelinkEntries(p.Entries, true) {
 		return true
 	}
 	if p.Sys.Capabilities.Table && p.Shadow.State().IsDetached() { // the pact's delete then applies again
 		p.Transition(shadow.OnLocalUndelete)
 	}
-	plan.DiscardLocal(p)
-	excuseRestoreTime(p)
+	plan.DiscardLocal(p.Fields)
+	excuseRestoreTime(p.Planner)
 	p.EditShadow().HistoryID = plan.LastMark(p.Rec.History)
 	p.CloseHold(p.Shadow.ID, "")
 	return false
@@ -160,7 +169,7 @@ func HoldReusedKey(p *plan.Planner) bool {
 		return true
 	}
 	if p.Shadow.KeySpace != p.Rec.KeySpace {
-		p.EditLink().KeySpace = p.Rec.KeySpace
+		p.EditShadow().KeySpace = p.Rec.KeySpace
 	}
 	if held {
 		p.CloseHold(p.Shadow.ID, "")

@@ -21,16 +21,16 @@ const (
 
 // detectRestoredRow is [DetectRestore] for a row. It holds the changes that the database has missed, and lets every later write
 // pass as an edit. While the table is being compared, the holds are quiet; waits.AdvanceRestoreCheck then decides on all of them.
-func detectRestoredRow(p *plan.Planner) RestoreResult {
+func detectRestoredRow(p *RestoreInput) RestoreResult {
 	holds := &p.Record(p.ID).Holds
 	isRestored := func(code string) bool { return code == model.BrakeRestored.Code() }
-	suspect := isComparing(p) || plan.IsOlderThanShadow(p.Context)
+	suspect := isComparing(p.Planner) || plan.IsOlderThanShadow(p.Context)
 	if !suspect && !slices.ContainsFunc(holds.Open, func(h *model.Hold) bool { return isRestored(h.Code) }) &&
 		!slices.ContainsFunc(holds.Decisions, func(d model.Decision) bool { return d.Kind == model.Approved && isRestored(d.Code) }) {
 		return RestoreNone
 	}
-	row := restoredRow{Planner: p, suspect: suspect, marked: suspect || plan.IsRowHeldAsMissed(p) || isRestoreApproved(p)}
-	if isComparing(p) {
+	row := restoredRow{RestoreInput: p, suspect: suspect, marked: suspect || plan.IsRowHeldAsMissed(p.Fields) || isRestoreApproved(p.Planner)}
+	if isComparing(p.Planner) {
 		row.rollback = plan.Rollback{RestoreCheck: p.State.Restore}
 	}
 	life := p.Life(p.ID)
@@ -38,7 +38,7 @@ func detectRestoredRow(p *plan.Planner) RestoreResult {
 	switch {
 	case p.Rec.Deleted:
 		return row.checkMissing()
-	case row.deleted && (p.Shadow.State().IsDetached() || isBackAfterOwnDelete(p)):
+	case row.deleted && (p.Shadow.State().IsDetached() || isBackAfterOwnDelete(p.Planner)):
 		return row.checkUndeleted()
 	}
 	return row.checkPresent()
@@ -57,7 +57,7 @@ func isBackAfterOwnDelete(p *plan.Planner) bool {
 
 // restoredRow is a row of a table that may have gone back in time.
 type restoredRow struct {
-	*plan.Planner
+	*RestoreInput
 	rollback plan.Rollback
 	// suspect means that any of the row's values may be old, and not only those that are held. marked means that the same is true of
 	// the row's existence.
@@ -71,7 +71,7 @@ func (r *restoredRow) mayBeLoading() bool { return isComparing(r.Planner) && !r.
 
 // keptExistence reports whether the database is known to have seen the row's last insert or delete that was synced.
 func (r *restoredRow) keptExistence() bool {
-	if plan.IsRowHeldAsMissed(r.Planner) || isRestoreApproved(r.Planner) {
+	if plan.IsRowHeldAsMissed(r.Fields) || isRestoreApproved(r.Planner) {
 		return false
 	}
 	return !r.marked || r.rollback.HasKeptExistence(r.Shadow)
@@ -79,9 +79,9 @@ func (r *restoredRow) keptExistence() bool {
 
 // checkMissing handles a row that does not exist: its insert was missed, or a user has deleted it since.
 func (r *restoredRow) checkMissing() RestoreResult {
-	p := r.Planner
+	p := r.RestoreInput
 	for _, f := range p.Sys.Binding.Fields() {
-		if plan.IsHeldAsMissed(p, f) {
+		if plan.IsHeldAsMissed(p.Fields, f) {
 			p.CloseHold(p.ID, f)
 		}
 	}
@@ -90,11 +90,11 @@ func (r *restoredRow) checkMissing() RestoreResult {
 		return RestoreNone
 	}
 	editedElsewhere := slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool {
-		return p.Sys.Binding.Receives(f) && p.Shadow.Field(f).Observed != "" && plan.IsSuperseded(p, f)
+		return p.Sys.Binding.Receives(f) && p.Shadow.Field(f).Observed != "" && plan.IsSuperseded(p.Fields, f)
 	})
 	// Sharing the row's absence would undo an edit of the other side.
 	if r.isRejected("") || editedElsewhere && p.Sys.Creates() && !r.mayBeLoading() {
-		recreateRow(p)
+		recreateRow(p.Planner)
 		return RestorePending
 	}
 	if r.rollback.WasReadLate(plan.Existence(p.Shadow)) {
@@ -105,10 +105,10 @@ func (r *restoredRow) checkMissing() RestoreResult {
 
 // checkUndeleted handles a row whose record is deleted: its delete was missed, or a user has inserted or changed it since.
 func (r *restoredRow) checkUndeleted() RestoreResult {
-	p, fields := r.Planner, r.Sys.Binding.Fields()
+	p, fields := r.RestoreInput, r.Sys.Binding.Fields()
 	writtenSince := slices.ContainsFunc(fields, func(f crdt.Field) bool {
-		cause := plan.ExplainField(p, r.rollback, f).Cause
-		return cause == plan.CauseRewritten || cause == plan.CauseNone && r.rollback.IsKnown() && !plan.IsRowHeldAsMissed(p) && plan.HasNewValue(p, f)
+		cause := plan.ExplainField(p.Fields, r.rollback, f).Cause
+		return cause == plan.CauseRewritten || cause == plan.CauseNone && r.rollback.IsKnown() && !plan.IsRowHeldAsMissed(p.Fields) && plan.HasNewValue(p.Fields, f)
 	})
 	if writtenSince || p.Shadow.State().IsDetached() && r.keptExistence() {
 		r.closeRowHold()
@@ -120,9 +120,9 @@ func (r *restoredRow) checkUndeleted() RestoreResult {
 		}
 		return RestoreNone
 	}
-	if !plan.IsRowHeldAsMissed(p) {
+	if !plan.IsRowHeldAsMissed(p.Fields) {
 		for _, f := range fields {
-			plan.NoteRestoredValue(p, f)
+			plan.NoteRestoredValue(p.Fields, f)
 		}
 	}
 	return r.holdRow(missedDelete, r.rollback.NeedsQuestion(r.lifeMillis))
@@ -130,55 +130,55 @@ func (r *restoredRow) checkUndeleted() RestoreResult {
 
 // checkPresent handles a row that exists, as its shadow says.
 func (r *restoredRow) checkPresent() RestoreResult {
-	p, fields := r.Planner, r.Sys.Binding.Fields()
+	p, fields := r.RestoreInput, r.Sys.Binding.Fields()
 	insertMissed := r.rollback.IsKnown() && r.rollback.HasMissed(plan.Existence(p.Shadow).Mark)
-	if insertMissed && p.KeyUsedBefore && !plan.IsRowHeldAsMissed(p) { // this may be the earlier row, whose values are forgotten
+	if insertMissed && p.KeyUsedBefore && !plan.IsRowHeldAsMissed(p.Fields) { // this may be the earlier row, whose values are forgotten
 		insertMissed, r.rollback = false, plan.Rollback{}
 	}
-	insertMissed = insertMissed || plan.IsRowHeldAsMissed(p) && !r.mayBeLoading()
-	if insertMissed && !r.deleted && slices.ContainsFunc(fields, func(f crdt.Field) bool { return plan.HasNewValue(p, f) }) {
+	insertMissed = insertMissed || plan.IsRowHeldAsMissed(p.Fields) && !r.mayBeLoading()
+	if insertMissed && !r.deleted && slices.ContainsFunc(fields, func(f crdt.Field) bool { return plan.HasNewValue(p.Fields, f) }) {
 		// The new row is then held like any other whose key is taken, and the lost row is created again once its key is free.
-		releaseRow(p, "the database has lost the row, and another row has its primary key")
+		releaseRow(p.Planner, "the database has lost the row, and another row has its primary key")
 		return RestorePending
 	}
 	if r.closeRowHold(); insertMissed {
-		plan.NoteExistence(p)
+		plan.NoteExistence(p.Fields)
 	}
-	if r.suspect && lacksOpenWrite(p) && forgetWrites(p) {
+	if r.suspect && lacksOpenWrite(p.Planner) && forgetWrites(p.Planner) {
 		return RestorePending
 	}
 	for _, f := range fields {
 		r.checkField(f)
 	}
 	if r.suspect {
-		excuseRestoreTime(p)
+		excuseRestoreTime(p.Planner)
 	}
 	return RestoreNone
 }
 
 // checkField holds, rewrites or rebases a field that has missed a change.
 func (r *restoredRow) checkField(f crdt.Field) {
-	p := r.Planner
-	held, approved := plan.IsHeldAsMissed(p, f), p.Record(p.ID).Holds.Approval(f).Approves(&model.Hold{Code: model.BrakeRestored.Code()})
-	obsolete := r.deleted || p.Sys.Binding.Receives(f) && plan.IsSuperseded(p, f) // sharing the old value would undo a newer change
+	p := r.RestoreInput
+	held, approved := plan.IsHeldAsMissed(p.Fields, f), p.Record(p.ID).Holds.Approval(f).Approves(&model.Hold{Code: model.BrakeRestored.Code()})
+	obsolete := r.deleted || p.Sys.Binding.Receives(f) && plan.IsSuperseded(p.Fields, f) // sharing the old value would undo a newer change
 	if approved {
-		if p.DropApproval(p.ID, f); obsolete && !plan.HasNewValue(p, f) {
-			plan.WriteMissedAgain(p, f, false)
+		if p.DropApproval(p.ID, f); obsolete && !plan.HasNewValue(p.Fields, f) {
+			plan.WriteMissedAgain(p.Fields, f, false)
 		}
 		return
 	}
-	if !held && (!r.suspect || showsOpenWrite(p, f)) {
+	if !held && (!r.suspect || showsOpenWrite(p.Planner, f)) {
 		return
 	}
-	switch found := plan.ExplainField(p, r.rollback, f); {
+	switch found := plan.ExplainField(p.Fields, r.rollback, f); {
 	case found.Cause == plan.CauseNone:
 	case found.Cause == plan.CauseRewritten:
-		plan.RebaseLaterWrite(p, f, found.Before)
+		plan.RebaseLaterWrite(p.Fields, f, found.Before)
 	case found.Cause == plan.CauseUnknownSum:
-		plan.HoldAmbiguousCounter(p, f, crdt.OpID{})
+		plan.HoldAmbiguousCounter(p.Fields, f, crdt.OpID{})
 		return
 	case r.isRejected(f), obsolete && found.Cause == plan.CauseMissed && (!held || r.isCertain(f)):
-		plan.WriteMissedAgain(p, f, found.Cause == plan.CauseMissed && (!held || r.isCertain(f)))
+		plan.WriteMissedAgain(p.Fields, f, found.Cause == plan.CauseMissed && (!held || r.isCertain(f)))
 	default:
 		if !held {
 			r.holdField(f, found)
@@ -195,7 +195,7 @@ func (r *restoredRow) holdField(f crdt.Field, found plan.Finding) {
 	if found.Cause == plan.CauseUnknown {
 		message = missedUnknown
 	}
-	plan.NoteRestoredValue(r.Planner, f)
+	plan.NoteRestoredValue(r.Fields, f)
 	r.hold(f, message, found.Cause == plan.CauseUnknown || !r.Sys.Binding.Receives(f) || r.rollback.NeedsQuestion(found.SyncedMillis))
 }
 
@@ -211,7 +211,7 @@ func (r *restoredRow) holdRow(message string, ask bool) RestoreResult {
 		r.DropApproval(r.ID, "")
 		return RestoreAccepted
 	}
-	if !plan.IsRowHeldAsMissed(r.Planner) {
+	if !plan.IsRowHeldAsMissed(r.Fields) {
 		r.hold("", message, ask)
 	}
 	return RestorePending
@@ -280,14 +280,14 @@ func recreateRow(p *plan.Planner) {
 }
 
 // NoteRowInserted stores the mark of a row that is read for the first time since its insert.
-func NoteRowInserted(p *plan.Planner) {
+func NoteRowInserted(p *plan.FieldPlanner) {
 	if p.Sys.Capabilities.Table && (p.Shadow.Existence == "" || p.Shadow.State().IsDetached()) {
 		plan.NoteExistence(p)
 	}
 }
 
 // noteDeleted marks the local record as deleted in its shadow.
-func noteDeleted(p *plan.Planner) {
+func noteDeleted(p *plan.FieldPlanner) {
 	if p.Transition(shadow.OnLocalDelete); p.Sys.Capabilities.Table {
 		plan.NoteExistence(p)
 	}

@@ -37,15 +37,15 @@ func AdmitLinked(p *plan.Planner) plan.Admission {
 // UpdateScope pauses or resumes a local record that exists and is not restricted. A record is
 // paused while the gate does not admit it, and from the time that the delete policy was applied to it
 // until it is undeleted. a is the result of [AdmitLinked], and in is the open write, or nil.
-func UpdateScope(p *plan.Planner, a plan.Admission, in *plan.Intent) ScopeResult {
+func UpdateScope(p *plan.FieldPlanner, a plan.Admission, in *plan.Intent) ScopeResult {
 	wasPaused := p.Shadow.State().IsPaused()
 	if p.Shadow.State().IsDeletedElsewhere() {
 		life := p.Life(p.ID)
 		if plan.IsDeleted(&life) {
-			plan.SaveRevisionOnly(p)
+			plan.SaveRevisionOnly(p.Planner)
 			return Excluded
 		}
-		resume(p, shadow.OnRemoteUndelete)
+		resume(p.Planner, shadow.OnRemoteUndelete)
 	}
 	admitted := a.Verdict == plan.Admitted
 	switch out := p.Shadow.State().IsOutOfScope(); {
@@ -53,12 +53,12 @@ func UpdateScope(p *plan.Planner, a plan.Admission, in *plan.Intent) ScopeResult
 		return Included
 	case admitted:
 		p.CloseHoldWithCode(p.Shadow.ID, model.CodeMatchFailed, model.CodeOtherPact)
-		resume(p, shadow.OnEnteredScope)
+		resume(p.Planner, shadow.OnEnteredScope)
 		p.Do(plan.PublishPlainLink)
 		return Reentered
 	case out:
-		plan.SaveRevisionOnly(p)
-		ReportMatch(p, p.Shadow.ID, a)
+		plan.SaveRevisionOnly(p.Planner)
+		ReportMatch(p.Planner, p.Shadow.ID, a)
 		return Excluded
 	case in != nil:
 		return Excluded // confirm the open write first, and emit nothing meanwhile
@@ -67,7 +67,7 @@ func UpdateScope(p *plan.Planner, a plan.Admission, in *plan.Intent) ScopeResult
 			return Excluded // pausing would close its hold
 		}
 	}
-	leaveScope(p, a)
+	leaveScope(p.Planner, a)
 	return Excluded
 }
 

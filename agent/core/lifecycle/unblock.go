@@ -19,19 +19,19 @@ import (
 // then updates the row first. That update is never sent, and is undone if the row is restored.
 
 // planUnblocking returns the update that must precede the next attempt to delete the row in rc, if any.
-func planUnblocking(p *plan.Planner) map[string]value.Value {
+func planUnblocking(p *plan.Planner, d *plan.RemoteDeletion) map[string]value.Value {
 	writes := map[string]value.Value{}
 	if !p.Sys.Capabilities.Conditional {
 		return writes
 	}
 	p.Do(plan.OfferUniqueValues)
-	for _, constraint := range p.Deletion.Claimed {
+	for _, constraint := range d.Claimed {
 		maps.Copy(writes, freeUniqueValue(p, constraint, uint64(p.Self.NextIntent)))
 	}
 	if p.Attempts%2 == 0 { // a system that rejects the update must still get the delete
 		return writes
 	}
-	for _, name := range p.Deletion.DeadTargets { // such a target may refer to this row
+	for _, name := range d.DeadTargets { // such a target may refer to this row
 		if f, _ := p.Pact.Field(name); p.Pact.Precedes(f.To) || !isNullable(f) || !mayOverwrite(p, f) {
 			continue
 		}

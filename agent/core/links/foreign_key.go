@@ -228,11 +228,11 @@ func leadsTo(t *txn.Txn, b *blocker, goal crdt.RecordID, visited *[]crdt.RecordI
 }
 
 // NewTarget returns the target of a new foreign key of the local row in rc that is held or has not been read, or nil. A target that a
-// whole listing does not show is missing, and delays nothing. old is the row's hold.
-func NewTarget(t *txn.Txn, rc *plan.Context, old *model.Hold) (*plan.Dependency, error) {
+// whole listing does not show is missing, and delays nothing. old is the row's hold, and existing is true if the row is older than the sync.
+func NewTarget(t *txn.Txn, rc *plan.Context, old *model.Hold, existing bool) (*plan.Dependency, error) {
 	since := t.Now
 	switch {
-	case rc.Existing:
+	case existing:
 		since = firstListing
 	case old.Code == model.CodeRefWaiting:
 		since = old.SinceMillis
@@ -318,7 +318,7 @@ func OutdatedKeyTargets(t *txn.Txn, rc *plan.Context) (all map[crdt.Field]*plan.
 }
 
 // ExplainRefusal sets MissingKeys and KeyRequired for the refused create in.
-func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, facts *plan.SharedFacts) error {
+func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, facts *plan.RefusedReferences) error {
 	for _, k := range plan.ForeignKeys(&t.Env, system) {
 		g, _, ok, err := sharedTarget(t, system, in.Record, k)
 		if err != nil {

@@ -250,7 +250,7 @@ func ClearUnlink(t *txn.Txn, system string, key connectors.Key) error {
 }
 
 // LinkCreated applies a [plan.LinkCreated]. Unless publish is set, the caller must emit the link in the same step.
-func LinkCreated(t *txn.Txn, system string, a plan.LinkCreated, publish bool) error {
+func LinkCreated(t *txn.Txn, system string, a plan.LinkCreated) error {
 	in, generation := a.Intent, t.Self.Generation
 	if in.MayExist {
 		generation = 0 // ops may have been lost: see plan.InitialScalar
@@ -275,7 +275,7 @@ func LinkCreated(t *txn.Txn, system string, a plan.LinkCreated, publish bool) er
 	if err := enqueueIfMerged(t, system, in.Record); err != nil {
 		return err
 	}
-	if err := intents.Save(t, system, in); err != nil || !publish {
+	if err := intents.Save(t, system, in); err != nil || a.PublishLater {
 		return err
 	}
 	return Emit(t, system, sh)

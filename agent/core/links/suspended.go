@@ -72,7 +72,7 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 const unknownMark = "\x00"
 
 // InheritLink gives the local record in rc the link old of a missing one with the same natural key.
-func InheritLink(t *txn.Txn, rc *plan.Context, old *shadow.Record) (err error) {
+func InheritLink(t *txn.Txn, rc *plan.Context, old *shadow.Record, recreated bool) (err error) {
 	if err := suspendLink(t, rc.System, old); err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func InheritLink(t *txn.Txn, rc *plan.Context, old *shadow.Record) (err error) {
 		return err
 	}
 	rc.Shadow.Exempt = false // the gate has admitted this record for its own values
-	if !rc.Recreated {       // it has moved, with its history
+	if !recreated {          // it has moved, with its history
 		return nil
 	}
 	rc.Shadow.HistoryID, rc.Shadow.Updated, rc.Shadow.Created = "", 0, 0

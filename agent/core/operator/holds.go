@@ -52,7 +52,7 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 	}
 	if e.Skip && h.IsConflict() {
 		var busy bool
-		err := pipeline.Run(t, h.System, h.Record, func(p *plan.Planner) { busy = p.Shadow != nil && plan.Concede(p, h.Field, h.Version) })
+		err := pipeline.Run(t, h.System, h.Record, func(p *plan.FieldPlanner) { busy = p.Shadow != nil && plan.Concede(p, h.Field, h.Version) })
 		result := effect.CommandResult{}
 		if busy {
 			result = effect.RefuseForNow(effect.RefusedBusy, fieldBusyMessage)
@@ -109,9 +109,9 @@ func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 	case e.Skip && h.Code == model.CodeDeletedHere && !h.Outgoing: // it was deleted between two syncs
 		return approve(t, h, e, model.RecordItem(h.Record))
 	case e.Skip && (kind == model.BrakeDeleteOut && !ofEntry || h.Code == model.CodeDeletedHere && t.Config.Systems[h.System].KeepsDeletes):
-		return pipeline.Run(t, h.System, h.Record, func(p *plan.Planner) { lifecycle.SkipLocalDelete(p, h) })
+		return pipeline.Run(t, h.System, h.Record, func(p *plan.FieldPlanner) { lifecycle.SkipLocalDelete(p.Planner, h) })
 	case e.Skip && (kind == model.BrakeDeleteIn || h.KeepsDeletedRecord()):
-		return pipeline.Run(t, h.System, h.Record, lifecycle.KeepLocalRecord)
+		return pipeline.Run(t, h.System, h.Record, func(p *plan.FieldPlanner) { lifecycle.KeepLocalRecord(p.Planner) })
 	}
 	if !e.Skip || !h.Outgoing || h.Version.IsZero() || ofEntry {
 		d := model.Decision{Field: h.Field, Kind: model.Acknowledged, AtMillis: t.Now, By: e.By, Reason: e.Reason, Code: h.Code, Version: h.Version}

@@ -219,11 +219,11 @@ func HandlePair(t *txn.Txn, e event.PairCommand) error {
 		}
 	}
 	if e.Follow != "" { // only an agent makes followers, so its copies of entries can be recognized
-		return pipeline.RunWithEntries(t, e.System, links.FollowerID(t, e.System, e.Key, e.Record), func(p *plan.Planner) {
+		return pipeline.RunWithEntries(t, e.System, links.FollowerID(t, e.System, e.Key, e.Record), func(p *entries.Planner) {
 			entries.Adopt(p, &shadow.Former{EndedMillis: t.Now})
 		})
 	}
-	return pipeline.RunWithEntries(t, e.System, e.Record, func(p *plan.Planner) {
+	return pipeline.RunWithEntries(t, e.System, e.Record, func(p *entries.Planner) {
 		p.SetRegister(p.Key(crdt.CutoffField(t.Config.Site, e.System)), entries.CutoffValue(p, e))
 	})
 }
@@ -344,6 +344,6 @@ func shareAgain(t *txn.Txn, system string, key connectors.Key) error {
 
 // otherAgent returns the result of [lifecycle.OtherAgent].
 func otherAgent(t *txn.Txn, system string, id crdt.RecordID) (message string, err error) {
-	err = pipeline.Run(t, system, id, func(p *plan.Planner) { message = lifecycle.OtherAgent(p, id) })
+	err = pipeline.Run(t, system, id, func(p *plan.FieldPlanner) { message = lifecycle.OtherAgent(p.Planner, id) })
 	return message, err
 }

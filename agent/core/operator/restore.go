@@ -128,7 +128,7 @@ func keepCurrent(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (effect.CommandRe
 	if system == "" {
 		return effect.Refuse(effect.RefusedNotLinked, "the record has no local copy on this side"), nil
 	}
-	return effect.CommandResult{}, pipeline.Run(t, system, key.Record, func(p *plan.Planner) { plan.KeepWinner(p, c.Conflict) })
+	return effect.CommandResult{}, pipeline.Run(t, system, key.Record, func(p *plan.FieldPlanner) { plan.KeepWinner(p, c.Conflict) })
 }
 
 // systemForKeep returns the linked system that defends one of the conflict's two edits, or else any

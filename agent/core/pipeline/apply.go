@@ -111,7 +111,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.AwaitDecision:
 		return links.AwaitDecision(t, system, a.Kind, a.Item)
 
-	case *plan.StartWrite:
+	case plan.StartWrite:
 		if a.Deltas {
 			return intents.StartDeltas(t, system, r.Attempts, a.Intent)
 		}
@@ -151,7 +151,9 @@ func applyAction(r *run, action plan.Action) error {
 		}
 		return setShadow(r, sh, a.Shadow)
 	case plan.LinkCreated:
-		return links.LinkCreated(t, system, a, r.LinkDue == plan.LinkNotDue)
+		return links.LinkCreated(t, system, a)
+	case plan.InheritLink:
+		return withShadow(r, id, func(old *shadow.Record) error { return links.InheritLink(t, r.Context, old, a.Recreated) })
 	case plan.ReportAbsent:
 		return links.ReportAbsent(t, system, id, a.Absence)
 	case plan.SetSurvivor:
@@ -179,6 +181,10 @@ func applyAction(r *run, action plan.Action) error {
 		return links.IndexUnlinked(t, r.Context, a.OutOfScope)
 	case plan.IndexReferrer:
 		return refs.AddReferrer(t, a.Target, a.Referrer)
+	case plan.AwaitAdoption:
+		return links.AwaitAdoption(t, r.Context, a.Former)
+	case plan.AddErasedCopy:
+		return erasure.AddCopy(t, r.Context, a.Erased)
 	case plan.SaveCopy:
 		return erasure.SaveCopy(t, a)
 	case plan.CloseCopy:
@@ -203,9 +209,9 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.AddCommand:
 		return addCommand(t, r.Context, a.Note, a.Position)
 
-	case *plan.Notify:
+	case plan.Notify:
 		t.AddEffect(a.Notice)
-	case *plan.Journal:
+	case plan.Journal:
 		t.AddJournalLine(r.Pact.Name, a.Record, a.Line)
 	default:
 		return fmt.Errorf("agent core: unknown action %T", action)
@@ -235,8 +241,6 @@ func applyTask(r *run, task plan.Task) error {
 		return withLink(r, links.EmitIfMissing)
 	case plan.PublishNullLink:
 		return links.EmitNullLink(t, system, r.Shadow.ID)
-	case plan.InheritLink:
-		return withShadow(r, id, func(old *shadow.Record) error { return links.InheritLink(t, r.Context, old) })
 	case plan.Exclude:
 		return shadow.MarkUnlinked(t.Tx, system, id, r.Rec.Key)
 
@@ -270,8 +274,6 @@ func applyTask(r *run, task plan.Task) error {
 		return refs.OfferUniqueValues(t, r.Context)
 	case plan.WithdrawOffers:
 		return refs.WithdrawUniqueValues(t, system, id)
-	case plan.AwaitAdoption:
-		return links.AwaitAdoption(t, r.Context, &r.Local.Adoption)
 	case plan.FinishAdoption:
 		return withLink(r, links.FinishAdoption)
 	case plan.KeepUnlinked:
@@ -295,8 +297,6 @@ func applyTask(r *run, task plan.Task) error {
 	case plan.EraseAgain:
 		_, err := erasure.Resume(t, r.KeyOf(id, ""))
 		return err
-	case plan.AddErasedCopy:
-		return erasure.AddCopy(t, r.Context, r.Local.Erased)
 	}
 	return fmt.Errorf("agent core: unknown task %d", task)
 }
@@ -332,9 +332,7 @@ func withLink(r *run, apply func(*txn.Txn, string, *shadow.Record) error) error 
 
 // setShadow changes a stored shadow in place, because the step's cache and its callers share it.
 func setShadow(r *run, stored, next *shadow.Record) error {
-	fields := next.Fields.CloneInto(stored.Fields) // the planner uses the memory of next again
 	*stored = *next
-	stored.Fields = fields
 	r.t.MarkShadowDirty(r.System, stored)
 	return r.t.Err()
 }

@@ -19,16 +19,21 @@ import (
 
 // ReadFailed applies [stages.ReadFailed]. id is zero if the record is not linked, and work is the item that the read has ended.
 func ReadFailed(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, work waits.WorkState) error {
-	return runStage(runOfKey(t, e.System, id, e.Key), func(r *run) {
-		loadCall(r, &e.Fault, work)
-		if id.IsZero() {
-			loadErasedAs(r, e.Key)
-			loadHolds(r, r.LocalID())
-			loadCopy(r)
-		} else if loadLink(r); e.Fault.Class == connectors.ClassNotFound && r.err == nil {
-			r.Deletion.Replacement, r.err = refs.FindReplacement(t, r.System, r.Pact, id)
-		}
-	}, func(p *plan.Planner) { stages.ReadFailed(p, e) })
+	r := runOfKey(t, e.System, id, e.Key)
+	if r.Pact == nil {
+		return nil
+	}
+	p := &stages.CallInput{Planners: r.beginStage(nil)}
+	p.Call = loadCall(r, &e.Fault, work)
+	if id.IsZero() {
+		loadErasedAs(r, e.Key)
+		loadHolds(r, r.LocalID())
+		p.Call.Copy = loadCopy(r)
+	} else if loadLink(r); e.Fault.Class == connectors.ClassNotFound && r.err == nil {
+		p.Call.Replacement, r.err = refs.FindReplacement(t, r.System, r.Pact, id)
+	}
+	runRule(r, func(p *stages.CallInput) { stages.ReadFailed(p, e) }, p)
+	return r.err
 }
 
 // WriteEnded applies [stages.WriteEnded] for the open write in, and syncs the record that was read after it.
@@ -45,52 +50,58 @@ func WriteEnded(t *txn.Txn, e *event.Written, in *plan.Intent) error {
 	} else {
 		e.Record, r = nil, runOfKey(t, e.System, in.Record, key)
 	}
-	var confirms bool
-	r.stage(func(r *run) { loadWrite(r, in, e.Fault) }, func(p *plan.Planner) { confirms = stages.WriteEnded(p, e) })
-	if r.err != nil || !confirms {
-		return r.end()
+	out := runStage(r, func(p *stages.CallInput) stages.WriteOutcome { return stages.WriteEnded(p, e) }, loadWriteEnded(r, in, e.Fault))
+	if r.err != nil || !out.ReadBack {
+		return r.err
 	}
-	return ingest(r)
+	r.Attempts = out.Attempts
+	return ingest(r, out.NewLink)
 }
 
-// loadWrite loads the facts about the write in, which has ended. One that has simply succeeded needs few.
-func loadWrite(r *run, in *plan.Intent, fault *model.Fault) {
+// loadWriteEnded loads the facts about the write in, which has ended. A write that has simply succeeded needs few.
+func loadWriteEnded(r *run, in *plan.Intent, fault *model.Fault) *stages.CallInput {
+	p := &stages.CallInput{Planners: r.beginStage(nil)}
 	switch {
 	case fault != nil || in.Kind == connectors.WriteDelete || in.UnsubscribesUnlinked():
 		work, _, err := waits.LoadWork(r.t, r.System, plan.WorkItem(in))
 		r.check(err)
 		loadLink(r)
-		loadCall(r, fault, work)
-		loadRefusal(r, in, fault)
-		loadCopy(r)
+		p.Call = loadCall(r, fault, work)
+		p.Call.Refusal, p.Call.Copy = loadRefusal(r, in, fault), loadCopy(r)
 		if in = r.Record(r.ID).Write; r.err == nil && in.IsEntryWrite() {
 			r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: r.ID})
 			loadEntryLinks(r)
 			loadWrittenEntries(r, in)
 		}
 	case in.Kind == connectors.WriteCreate:
-		r.Call.Relinks = !get(txn.DesiredID(r.t, r.KeyOf(r.ID, crdt.LinkField(r.Config.Site, r.System))))(r).IsZero()
+		p.Call.Relinks = !get(txn.DesiredID(r.t, r.KeyOf(r.ID, crdt.LinkField(r.Config.Site, r.System))))(r).IsZero()
 	}
-	r.Call.Write = in
+	p.Call.Write = in
+	return p
 }
 
 // Found applies [stages.Found] for the open create in.
 func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
 	r := runOfKey(t, e.System, in.Record, "")
+	if r.Pact == nil {
+		return nil
+	}
 	r.Attempts = in.Attempts
-	return runStage(r, func(r *run) {
-		loadHolds(r, crdt.RecordID{}) // it has the last search that failed
-		if loadRecord(r, r.ID); e.Fault == nil {
-			loadShared(r)
-		}
-		loadRefusal(r, in, e.Fault)
-		for _, key := range e.Keys {
-			id, _ := loadByKey(r, key)
-			r.Call.Found = append(r.Call.Found, plan.FoundRecord{
-				Key: key, Linked: id, Excluded: get(shadow.IsMarkedUnlinked(t.Tx, r.System, key))(r), Tombstone: get(waits.HasTombstone(t, r.System, key))(r),
-			})
-		}
-	}, func(p *plan.Planner) { stages.Found(p, e.Fault) })
+	p := &stages.CallInput{Planners: r.beginStage(nil)}
+	loadHolds(r, crdt.RecordID{}) // the zero ID has the last search that failed
+	var shared *plan.SharedFacts
+	if loadRecord(r, r.ID); e.Fault == nil {
+		shared = loadShared(r, p.Planners)
+	}
+	p.Call.Refusal = loadRefusal(r, in, e.Fault)
+	for _, key := range e.Keys {
+		id, _ := loadByKey(r, key)
+		p.Call.Found = append(p.Call.Found, plan.FoundRecord{
+			Key: key, Linked: id, Excluded: get(shadow.IsMarkedUnlinked(t.Tx, r.System, key))(r), Tombstone: get(waits.HasTombstone(t, r.System, key))(r),
+		})
+	}
+	runRule(r, func(p *stages.CallInput) { stages.Found(p, shared, e.Fault) }, p)
+	return r.err
 }
 
 // runOfKey is newRun for a local record of which only the key is known, if even that.
@@ -102,27 +113,29 @@ func runOfKey(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) *
 }
 
 // loadCall loads the facts about a read or write that has ended. fault may be nil.
-func loadCall(r *run, fault *model.Fault, work waits.WorkState) {
+func loadCall(r *run, fault *model.Fault, work waits.WorkState) plan.CallFacts {
 	if fault != nil && fault.Class == connectors.ClassNotFound && r.Sys.NotesEnds {
 		r.Allowed.DeleteOut = r.allowance(model.BrakeDeleteOut)
 	}
 	t, key := r.t, r.Rec.Key
-	r.Call = plan.CallFacts{
+	call := plan.CallFacts{
 		Reading: work.Issued, Requeued: work.Requeue, Attempts: work.Attempts, Cause: work.Cause,
 		Tombstone: get(waits.HasTombstone(t, r.System, key))(r), IsTarget: refs.IsTarget(t, r.System),
 	}
-	r.Local.Duplicate = get(intents.DuplicateRow(r.System, key).Load(t.Tx))(r)
+	call.Duplicate = get(intents.DuplicateRow(r.System, key).Load(t.Tx))(r)
 	if fault != nil && fault.MergedInto != "" {
-		r.Call.MergedInto, _ = loadByKey(r, fault.MergedInto)
+		call.MergedInto, _ = loadByKey(r, fault.MergedInto)
 	}
+	return call
 }
 
 // loadRefusal loads the facts that may explain why the write in has failed, if it is a create that has.
-func loadRefusal(r *run, in *plan.Intent, fault *model.Fault) {
+func loadRefusal(r *run, in *plan.Intent, fault *model.Fault) (facts plan.RefusedReferences) {
 	if in.Kind != connectors.WriteCreate || fault == nil {
-		return
+		return facts
 	}
 	loadHolds(r, crdt.RecordID{}) // it has the last search that failed
-	r.check(links.ExplainRefusal(r.t, r.System, in, &r.Shared))
-	r.check(refs.ExplainRefusal(r.t, r.System, in, fault.Field, &r.Shared))
+	r.check(links.ExplainRefusal(r.t, r.System, in, &facts))
+	r.check(refs.ExplainRefusal(r.t, r.System, in, fault.Field, &facts))
+	return facts
 }

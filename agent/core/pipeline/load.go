@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -133,42 +134,54 @@ func loadLink(r *run) {
 	r.linkedKey = r.Shadow.Key
 	loadRecord(r, r.Shadow.Shared())
 	loadErasedAs(r, r.Shadow.Key)
-	r.Suspended, r.Leftover = get(intents.LoadSuspended(t, system, r.ID))(r), get(shadow.HasLeftoverEntries(t.Tx, system, r.ID))(r)
-	r.Defended, r.Loops = get(fields.LoadAllDefended(t, system, r.ID))(r), get(fields.LoadLoops(t, system, r.ID))(r)
+	r.Suspended = get(intents.LoadSuspended(t, system, r.ID))(r)
+	r.fields.Defended, r.fields.Loops = get(fields.LoadAllDefended(t, system, r.ID))(r), get(fields.LoadLoops(t, system, r.ID))(r)
 }
 
 func loadConflicts(r *run) {
 	key := r.KeyOf(r.ID, "")
-	if r.Conflicts, r.Lost = nil, nil; r.Registers(key).Received.Fields(crdt.Field.IsConflict) != nil {
-		r.Conflicts, r.Lost = get(inbox.ConflictsOf(r.t.Tx, key))(r), get(fields.LoadLost(r.t, r.Pact, key))(r)
+	if r.Conflicts, r.fields.Lost = nil, nil; r.Registers(key).Received.Fields(crdt.Field.IsConflict) != nil {
+		r.Conflicts, r.fields.Lost = get(inbox.ConflictsOf(r.t.Tx, key))(r), get(fields.LoadLost(r.t, r.Pact, key))(r)
 	}
 }
 
-// loadLinked loads the facts for the Confirm stage of a linked record that was read.
-func loadLinked(r *run) {
+// loadConfirm loads the input of the Confirm stage, for a linked record that was read.
+func loadConfirm(r *run, link stages.NewLink) *stages.ConfirmInput {
+	in := &stages.ConfirmInput{Planners: r.beginStage(nil), NewLink: link}
 	if loadLink(r); r.Shadow == nil {
 		r.check(fmt.Errorf("%w: record %s has a link but no shadow", table.ErrCorrupt, r.ID))
-		return
+		return in
 	}
 	r.SetShadow(r.Shadow)
-	r.HasSibling = slices.ContainsFunc(slices.Concat(r.Sys.Siblings, r.Sys.NeighborNames()), func(system string) bool {
+	in.Leftover = get(shadow.HasLeftoverEntries(r.t.Tx, r.System, r.ID))(r)
+	r.fields.HasSibling = slices.ContainsFunc(slices.Concat(r.Sys.Siblings, r.Sys.NeighborNames()), func(system string) bool {
 		sh := get(r.t.ShadowByKey(system, r.Rec.Key))(r)
 		return sh != nil && !sh.State().IsPaused()
 	})
-	if in := r.OpenWrite(); r.Shadow.Exempt && in != nil && in.Kind == connectors.WriteCreate && r.Rec.Created.UnixMilli() < in.CalledMillis+r.ClockAhead.Milliseconds() && !r.Rec.Created.IsZero() {
-		loadOwnership(r) // the system may have answered the create with an older record
+	if mayBeUpserted(r) {
+		in.Owner = loadOwnership(r)
 	}
 	if r.State.GetRestore() != nil && !r.Rec.Deleted {
-		r.KeyUsedBefore = get(links.WasKeyUsedBefore(r.t, r.Context))(r)
+		in.KeyUsedBefore = get(links.WasKeyUsedBefore(r.t, r.Context))(r)
 	}
-	r.Targets = nil // they may include the record itself, which has just been linked
-	loadContent(r)
+	r.fields.Targets = nil // they may include the record itself, which has just been linked
+	loadContent(r, in.Planners)
+	return in
+}
+
+// mayBeUpserted reports whether the system may have answered the open create with a record that existed before.
+func mayBeUpserted(r *run) bool {
+	in := r.OpenWrite()
+	if !r.Shadow.Exempt || in == nil || in.Kind != connectors.WriteCreate || r.Rec.Created.IsZero() {
+		return false
+	}
+	return r.Rec.Created.UnixMilli() < in.CalledMillis+r.ClockAhead.Milliseconds()
 }
 
 // loadContent adds the facts about what the fields and entries of a linked record refer to.
-func loadContent(r *run) {
+func loadContent(r *run, p *stages.Planners) {
 	loadEntries(r)
-	r.check(refs.LoadTargets(r.t, r.Planner, r.read))
+	r.check(refs.LoadTargets(r.t, p.Fields, r.read))
 	if r.Shadow != nil {
 		loadInputs(r, r.Shadow.Shared())
 	}
@@ -179,80 +192,88 @@ func loadInputs(r *run, id crdt.RecordID) {
 	if len(r.Sys.Derived) == 0 {
 		return
 	}
-	r.Inputs = map[crdt.Field]model.Inputs{}
+	r.fields.Inputs = map[crdt.Field]model.Inputs{}
 	for _, f := range lists.SortedKeys(r.Sys.Derived) {
-		r.Inputs[f] = get(record.LoadInputs(r.t, r.Pact, id, r.Shadow.IsFollower(), r.Sys.Derived[f]))(r)
+		r.fields.Inputs[f] = get(record.LoadInputs(r.t, r.Pact, id, r.Shadow.IsFollower(), r.Sys.Derived[f]))(r)
 	}
 }
 
-// loadChanges loads the facts for the Capture stage.
-func loadChanges(r *run) {
-	t, rc := r.t, r.Context
+// loadCapture loads the input of the Capture stage. existing is true if the record has just been linked, and is older than the sync.
+func loadCapture(r *run, confirmed *stages.Confirmed, existing bool) *stages.CaptureInput {
+	in := &stages.CaptureInput{Planners: r.beginStage(confirmed), Confirmed: confirmed}
 	loadLink(r)
-	loadContent(r)
-	if r.Mode == plan.Deleted || len(r.Sys.Binding.Collections()) > 0 {
+	loadContent(r, in.Planners)
+	if confirmed.Mode == stages.Deleted || len(r.Sys.Binding.Collections()) > 0 {
 		r.Allowed.DeleteOut = r.allowance(model.BrakeDeleteOut)
 	}
-	if r.Mode == plan.Synced {
-		loadNewTarget(r, r.ID)
+	if confirmed.Mode == stages.Synced {
+		in.NewTarget = loadNewTarget(r, r.ID, existing)
+	} else if confirmed.Mode == stages.Deleted {
+		in.Deletion = loadLocalDeletion(r)
 	}
-	if r.Mode != plan.Deleted {
-		return
-	}
-	d := &r.Deletion
-	d.Replacement = get(refs.FindReplacement(t, r.System, r.Pact, r.ID))(r)
-	d.Sends = get(record.SendsDelete(t, rc))(r)
+	return in
+}
+
+func loadLocalDeletion(r *run) (d plan.LocalDeletion) {
+	d.Replacement = get(refs.FindReplacement(r.t, r.System, r.Pact, r.ID))(r)
+	d.Sends = get(record.SendsDelete(r.t, r.Context))(r)
 	if h, _ := r.Hold(r.ID, ""); h.Code == model.CodeMaybeMoved {
-		d.Listed = get(waits.PollListingProcessed(t, r.System, h.SinceMillis+lifecycle.MoveWait(&r.Sys.Capabilities).Milliseconds()))(r)
+		d.Listed = get(waits.PollListingProcessed(r.t, r.System, h.SinceMillis+lifecycle.MoveWait(&r.Sys.Capabilities).Milliseconds()))(r)
 	}
+	return d
 }
 
-// loadNewTarget loads Facts.NewTarget for a row whose holds have the given ID.
-func loadNewTarget(r *run, id crdt.RecordID) {
-	if r.NewTarget = nil; len(r.Sys.KeyTargets) > 0 && !r.DryRun { // a dry run has only this record
-		h, _ := r.Hold(id, "")
-		r.NewTarget = get(links.NewTarget(r.t, r.Context, &h))(r)
+// loadNewTarget returns the result of [links.NewTarget] for a row whose holds have the given ID.
+func loadNewTarget(r *run, id crdt.RecordID, existing bool) *plan.Dependency {
+	if len(r.Sys.KeyTargets) == 0 || r.DryRun { // a dry run has only this record
+		return nil
 	}
+	h, _ := r.Hold(id, "")
+	return get(links.NewTarget(r.t, r.Context, &h, existing))(r)
 }
 
-// loadDeletion loads the facts for the Resolve stage.
-func loadDeletion(r *run) {
+// loadResolve loads the input of the Resolve stage.
+func loadResolve(r *run, confirmed *stages.Confirmed, captured *stages.Captured) *stages.ResolveInput {
+	in := &stages.ResolveInput{Planners: r.beginStage(confirmed), Confirmed: confirmed, Captured: captured}
 	loadLink(r)
-	loadContent(r)
+	loadContent(r, in.Planners)
 	if life := r.Life(r.ID); life.IsZero() || !plan.IsDeleted(&life) {
-		return
+		return in
 	}
 	if r.Allowed.DeleteIn = r.allowance(model.BrakeDeleteIn); !r.Sys.OnDelete.Delete {
-		return
+		return in
 	}
-	d := &r.Deletion
-	if loadReferrer(r); r.HoldCode(r.ID) == model.CodeReferenced {
+	d := &in.Deletion
+	if d.Referrers = loadReferrers(r); r.HoldCode(r.ID) == model.CodeReferenced {
 		d.Claimed, d.DeadTargets = get(refs.ClaimedValues(r.t, r.Context))(r), get(links.DeadTargets(r.t, r.Context))(r)
 	}
+	return in
 }
 
-func loadReferrer(r *run) {
-	var err error
-	r.Deletion.Referrer, r.Deletion.MoreReferrers, err = refs.FindReferrer(r.t, r.Context)
+func loadReferrers(r *run) plan.Referrers {
+	first, unchecked, err := refs.FindReferrer(r.t, r.Context)
 	r.check(err)
+	return plan.Referrers{First: first, Unchecked: unchecked}
 }
 
-// loadForeignKeys loads the facts for the Write stage.
-func loadForeignKeys(r *run) {
+// loadWrite loads the input of the Write stage.
+func loadWrite(r *run, confirmed *stages.Confirmed, captured *stages.Captured, writable bool) *stages.WriteInput {
+	in := &stages.WriteInput{Planners: r.beginStage(confirmed), Confirmed: confirmed, Captured: captured, Writable: writable}
 	loadLink(r)
-	if loadContent(r); r.Writable && len(r.Sys.KeyTargets) > 0 && !r.Shadow.IsFollower() {
-		r.ForeignKeys = get(links.OutdatedKeyTargets(r.t, r.Context))(r)
+	if loadContent(r, in.Planners); writable && len(r.Sys.KeyTargets) > 0 && !r.Shadow.IsFollower() {
+		in.ForeignKeys = get(links.OutdatedKeyTargets(r.t, r.Context))(r)
 	}
+	return in
 }
 
 func loadCounterparts(r *run) {
 	if r.Sys.Capabilities.Table || len(r.Pact.Members) > 1 {
 		return
 	}
-	r.Counterparts = map[string]*shadow.Record{}
+	r.fields.Counterparts = map[string]*shadow.Record{}
 	for _, system := range r.t.SystemsFor(r.Pact.Name, r.Pact.Record) {
 		if sh := get(r.t.LoadShadow(system, r.ID))(r); sh != nil && system != r.System {
-			r.Counterparts[system] = sh
+			r.fields.Counterparts[system] = sh
 		}
 	}
 }

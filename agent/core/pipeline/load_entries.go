@@ -27,7 +27,7 @@ func loadEntries(r *run) {
 		!isEntryWrite(known.Write) && !isEntryWrite(r.Suspended) && !slices.ContainsFunc(known.Unconfirmed, isEntryWrite) { // a collection may have been removed
 		return
 	}
-	if r.Entries.Children == nil || r.entriesKey != r.Shadow.Key {
+	if r.entries.Children == nil || r.entriesKey != r.Shadow.Key {
 		loadEntryLinks(r)
 		loadChildren(r)
 		loadFiles(r)
@@ -44,8 +44,8 @@ func loadEntries(r *run) {
 	if r.read == nil || r.err != nil {
 		return
 	}
-	r.Entries.Refused = get(waits.WaitingRefusals(r.t, r.System, r.ID))(r)
-	for _, h := range r.Entries.Refused {
+	r.entries.Refused = get(waits.WaitingRefusals(r.t, r.System, r.ID))(r)
+	for _, h := range r.entries.Refused {
 		loadEntry(r, h.Record)
 	}
 	for _, rule := range r.Sys.Binding.Collections() {
@@ -53,12 +53,17 @@ func loadEntries(r *run) {
 			loadLocalEntry(r, rule.Collection(), &r.read.Children[rule.Collection()][i])
 		}
 	}
-	for key := range r.Entries.Former.Originals { // order does not matter
+	for key := range r.entries.Former.Originals { // order does not matter
 		loadEntry(r, r.EntryID(r.Shadow.Key, connectors.Comments, key))
 	}
-	for _, id := range entries.DerivedIDs(r.Planner) {
+	for _, id := range entries.DerivedIDs(r.entryPlanner()) {
 		loadEntry(r, id)
 	}
+}
+
+// entryPlanner returns a planner with the entries' facts so far, for the rules that derive the IDs of entries.
+func (r *run) entryPlanner() *entries.Planner {
+	return &entries.Planner{Planner: r.Planner, EntryFacts: &r.entries}
 }
 
 // loadWrittenEntries loads the facts about the entry of a write, and about its files.
@@ -72,34 +77,34 @@ func loadWrittenEntries(r *run, in *plan.Intent) {
 // loadEntryLinks begins the facts about the entries of the record with r.Shadow.
 func loadEntryLinks(r *run) {
 	r.entriesKey = r.Shadow.Key
-	r.Entries = plan.EntryFacts{Links: get(shadow.LoadEntries(r.t.Tx, r.System, r.ID))(r), Children: map[crdt.RecordID][]crdt.RecordID{}}
+	r.entries = plan.EntryFacts{Links: get(shadow.LoadEntries(r.t.Tx, r.System, r.ID))(r), Children: map[crdt.RecordID][]crdt.RecordID{}}
 	r.loadedEntries = map[crdt.RecordID]bool{}
 	if r.Sys.Lineage != "" {
-		r.Entries.Former = get(r.Sys.Lineage.ByKey(r.Shadow.Key).Load(r.t.Tx))(r)
+		r.entries.Former = get(r.Sys.Lineage.ByKey(r.Shadow.Key).Load(r.t.Tx))(r)
 	}
 	if !r.Shadow.IsFollower() {
-		r.Entries.Merged = get(links.MergedInto(r.t, r.System, r.ID))(r)
+		r.entries.Merged = get(links.MergedInto(r.t, r.System, r.ID))(r)
 	}
 }
 
 // loadChildren loads the shared entries of the record, and those that its local ones are linked to.
 func loadChildren(r *run) {
-	for _, parent := range slices.Compact(append([]crdt.RecordID{r.Shadow.Shared(), r.ID}, r.Entries.Merged...)) {
+	for _, parent := range slices.Compact(append([]crdt.RecordID{r.Shadow.Shared(), r.ID}, r.entries.Merged...)) {
 		loadRecord(r, parent)
-		r.Entries.Children[parent] = get(inbox.Children(r.t.Tx, r.Pact.Name, parent))(r)
-		for _, child := range r.Entries.Children[parent] {
+		r.entries.Children[parent] = get(inbox.Children(r.t.Tx, r.Pact.Name, parent))(r)
+		for _, child := range r.entries.Children[parent] {
 			if parent != r.ID {
 				child = r.AliasOf(child)
 			}
 			loadEntry(r, child)
 		}
 	}
-	for _, child := range r.Entries.Links.Children() { // order does not matter
+	for _, child := range r.entries.Links.Children() { // order does not matter
 		loadEntry(r, child)
 	}
-	r.Entries.Copies = map[connectors.Collection]map[string]bool{}
+	r.entries.Copies = map[connectors.Collection]map[string]bool{}
 	for _, rule := range r.Sys.Binding.Collections() {
-		r.Entries.Copies[rule.Collection()] = get(record.Copies(r.t, r.Context, rule.Collection()))(r)
+		r.entries.Copies[rule.Collection()] = get(record.Copies(r.t, r.Context, rule.Collection()))(r)
 	}
 }
 
@@ -110,21 +115,21 @@ func loadEntry(r *run, child crdt.RecordID) {
 	}
 	r.loadedEntries[child] = true
 	loadHolds(r, child)
-	r.check(r.Entries.Links.LoadChild(r.t.Tx, r.System, child))
+	r.check(r.entries.Links.LoadChild(r.t.Tx, r.System, child))
 	shared := loadHolds(r, r.AliasOf(child))
 	for i := range r.Pact.Fields {
 		if f := &r.Pact.Fields[i]; f.Type.IsCollection() {
 			loadRegisters(r, shared, r.ChildKey(f.Name, child, ""))
 		}
 	}
-	if r.Entries.Transfers != nil {
+	if r.entries.Transfers != nil {
 		loadDownload(r, child)
 	}
 }
 
 // loadLocalEntry loads the child records that a local entry may be, if it is not linked to one.
 func loadLocalEntry(r *run, collection connectors.Collection, c *connectors.Entry) {
-	link, linked := r.Entries.Links.At(collection, c.Key)
+	link, linked := r.entries.Links.At(collection, c.Key)
 	if linked && !link.Gone && link.MissingMillis == 0 && r.Shadow.Key == r.Rec.Key {
 		return
 	}
@@ -136,9 +141,9 @@ func loadLocalEntry(r *run, collection connectors.Collection, c *connectors.Entr
 		loadEntry(r, named)
 	}
 	for _, key := range slices.Compact([]connectors.Key{r.Shadow.Key, r.Rec.Key}) {
-		loadEntry(r, entries.LocalEntryID(r.Planner, key, collection, c, false))
+		loadEntry(r, entries.LocalEntryID(r.entryPlanner(), key, collection, c, false))
 		if linked {
-			loadEntry(r, entries.LocalEntryID(r.Planner, key, collection, c, true))
+			loadEntry(r, entries.LocalEntryID(r.entryPlanner(), key, collection, c, true))
 		}
 	}
 }
@@ -150,10 +155,10 @@ func loadCarrier(r *run, collection connectors.Collection, c *connectors.Entry) 
 	if sh == nil {
 		return
 	}
-	if _, known := r.Entries.Carried[c.MergedFrom]; !known {
-		plan.SetInMap(&r.Entries.Carried, c.MergedFrom, plan.Carrier{Shadow: sh, Linked: map[plan.EntryKey]bool{}})
+	if _, known := r.entries.Carried[c.MergedFrom]; !known {
+		plan.SetInMap(&r.entries.Carried, c.MergedFrom, plan.Carrier{Shadow: sh, Linked: map[plan.EntryKey]bool{}})
 	}
-	r.Entries.Carried[c.MergedFrom].Linked[plan.EntryKey{Collection: collection, Key: c.Key}] = get(shadow.HasEntryLink(r.t.Tx, r.System, id, collection, c.Key))(r)
+	r.entries.Carried[c.MergedFrom].Linked[plan.EntryKey{Collection: collection, Key: c.Key}] = get(shadow.HasEntryLink(r.t.Tx, r.System, id, collection, c.Key))(r)
 }
 
 // loadFiles loads what is known about the contents of the record's attachments.
@@ -161,7 +166,7 @@ func loadFiles(r *run) {
 	if r.read == nil || entries.RuleOf(r.Sys.Binding, connectors.Attachments) == nil {
 		return
 	}
-	facts := &r.Entries
+	facts := &r.entries
 	facts.Sums, facts.Fetched, facts.Transfers = map[plan.FileKey]plan.FileSum{}, map[crdt.RecordID]bool{}, map[model.Item]uint64{}
 	for _, c := range r.read.Attachments() {
 		for _, key := range slices.Compact([]connectors.Key{r.Shadow.Key, r.Rec.Key}) {
@@ -182,7 +187,7 @@ func loadFiles(r *run) {
 func loadDownload(r *run, child crdt.RecordID) {
 	rule := entries.RuleOf(r.Sys.Binding, connectors.Attachments)
 	if !r.DesiredID(r.ChildKey(rule.Field(), child, pact.FieldEntry)).IsZero() {
-		r.Entries.Fetched[child] = get(FetchedRow(r.System, child).Exists(r.t.Tx))(r)
+		r.entries.Fetched[child] = get(FetchedRow(r.System, child).Exists(r.t.Tx))(r)
 		loadTransfer(r, model.FetchFileItem(r.ID, child))
 	}
 }
@@ -190,7 +195,7 @@ func loadDownload(r *run, child crdt.RecordID) {
 func loadTransfer(r *run, it model.Item) {
 	state, queued, err := waits.LoadWork(r.t, table.TransferQueue(r.System), it)
 	if r.check(err); queued {
-		r.Entries.Transfers[it] = state.Attempts
+		r.entries.Transfers[it] = state.Attempts
 	}
 }
 

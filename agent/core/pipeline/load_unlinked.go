@@ -19,91 +19,98 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// loadLocal loads the facts for the Identify stage of a local record that has no link.
-func loadLocal(r *run) {
-	t, rc, local := r.t, r.Context, &r.Local
-	loadSelection(r)
+// loadIdentify loads the input of the Identify stage, for a local record that has no link.
+func loadIdentify(r *run) *stages.IdentifyInput {
+	in := &stages.IdentifyInput{Planners: r.beginStage(nil)}
+	t, rc, local := r.t, r.Context, &in.Local
+	loadSelection(r, local)
 	loadHolds(r, r.LocalID())
-	r.Existing = get(links.IsExisting(t, rc))(r)
-	if loadCopy(r); local.Copy != nil && local.Copy.Linked { // no other is deleted
+	local.Existing = get(links.IsExisting(t, rc))(r)
+	if local.Copy = loadCopy(r); local.Copy != nil && local.Copy.Linked { // only a linked copy is deleted
 		r.Allowed.DeleteIn = r.allowance(model.BrakeDeleteIn)
-		loadReferrer(r)
+		local.Referrers = loadReferrers(r)
 	}
 	local.Moves = get(links.Moves(t, rc))(r)
 	for _, m := range local.Moves {
 		loadRecord(r, m.Shadow.ID)
 	}
-	loadCreates(r)
+	loadCreates(r, local)
 	if r.check(links.LoadAdoption(t, rc, local)); local.Adoption.Follows != "" {
 		loadRecord(r, local.Adoption.Record)
 	}
-	loadMatches(r)
+	r.fields.FormerLink = local.Adoption
+	loadMatches(r, in)
 	if local.KeyMatch || r.Rec.Deleted || local.Copy != nil {
-		loadBlocked(r)
+		loadBlocked(r, local)
 	}
 	if r.err != nil || r.Rec.Deleted && !r.Rec.CreatedBy.Self {
-		return
+		return in
 	}
 	r.Allowed.CreateOut = r.allowance(model.BrakeCreateOut)
-	loadNewTarget(r, r.LocalID())
-	var err error
-	if !r.Preview { // it has only this record
+	local.NewTarget = loadNewTarget(r, r.LocalID(), local.Existing)
+	if !r.Preview { // a preview has only this record
+		var err error
 		local.Unshared, local.Reference, err = refs.UnsharedTargets(t, rc)
 		r.check(err)
 	}
-	r.check(refs.LoadTargets(t, r.Planner, r.read))
+	r.check(refs.LoadTargets(t, in.Fields, r.read))
+	return in
 }
 
 // loadSelection loads what operators, backfills and other records have asked for a local record.
-func loadSelection(r *run) {
+func loadSelection(r *run, local *plan.LocalFacts) {
 	t, key := r.t, r.Rec.Key
 	loadErasedAs(r, key)
-	r.Local.Excluded = get(shadow.IsMarkedUnlinked(t.Tx, r.System, key))(r)
-	r.Local.Selected = get(shadow.IsSelected(t.Tx, r.System, key))(r)
-	r.Local.Awaited = r.Sys.PredatesBackfill(r.Rec) && get(refs.IsAwaited(t, r.System, key))(r)
+	local.Excluded = get(shadow.IsMarkedUnlinked(t.Tx, r.System, key))(r)
+	local.Selected = get(shadow.IsSelected(t.Tx, r.System, key))(r)
+	local.Awaited = r.Sys.PredatesBackfill(r.Rec) && get(refs.IsAwaited(t, r.System, key))(r)
 }
 
-// loadCopy loads the copy of an erased record that has the local key, if any.
-func loadCopy(r *run) {
-	if r.Local.Copy = get(erasure.LoadCopy(r.t, r.System, r.Rec.Key))(r); r.Local.Copy != nil {
-		loadHolds(r, r.Local.Copy.ID())
+// loadCopy returns the copy of an erased record that has the local key, or nil, and loads its holds.
+func loadCopy(r *run) *plan.ErasedCopy {
+	c := get(erasure.LoadCopy(r.t, r.System, r.Rec.Key))(r)
+	if c != nil {
+		loadHolds(r, c.ID())
+	}
+	return c
+}
+
+// loadOwnership returns the signs that the local record does not belong to this sync.
+func loadOwnership(r *run) plan.Ownership {
+	return plan.Ownership{
+		Excluded:       get(shadow.IsMarkedUnlinked(r.t.Tx, r.System, r.Rec.Key))(r),
+		OtherPactsCopy: get(links.IsCopyInOtherPact(r.t, r.Context))(r),
 	}
 }
 
-// loadOwnership loads whether a record belongs to somebody else than this pact.
-func loadOwnership(r *run) {
-	r.Local.Excluded = get(shadow.IsMarkedUnlinked(r.t.Tx, r.System, r.Rec.Key))(r)
-	r.Local.OtherPactsCopy = get(links.IsCopyInOtherPact(r.t, r.Context))(r)
-}
-
 // loadCreates loads the agent's creates that may have made a local record.
-func loadCreates(r *run) {
-	t, local := r.t, &r.Local
+func loadCreates(r *run, local *plan.LocalFacts) {
+	t, own := r.t, &local.OwnCreates
 	switch named, ok := r.CorrelatedID(r.Pact, r.Rec.Correlation); {
 	case ok && (r.Sys.Capabilities.Correlation || r.Rec.CreatedBy.Self):
 		if known := loadRecord(r, named); r.Sys.Capabilities.Correlation {
-			local.Creates, local.LateCreates = creates(known.Write), creates(known.Unconfirmed...)
+			own.Open, own.Late = creates(known.Write), creates(known.Unconfirmed...)
 			break
 		}
 		fallthrough
 	case r.Rec.CreatedBy.Self && !r.Sys.Capabilities.Correlation:
-		local.Creates = lists.Map(creates(get(intents.List(t.Tx, r.System))(r)...), clone)
-		local.LateCreates = creates(get(intents.AllUnconfirmed(t, r.System))(r)...)
-		if len(local.Creates)+len(local.LateCreates) > 0 {
-			loadOwnership(r)
+		own.Open = lists.Map(creates(get(intents.List(t.Tx, r.System))(r)...), clone)
+		own.Late = creates(get(intents.AllUnconfirmed(t, r.System))(r)...)
+		if len(own.Open)+len(own.Late) > 0 {
+			local.Ownership = loadOwnership(r)
 		}
 	}
 	if !r.Rec.CreatedBy.Self {
-		local.LateCreates = nil
+		own.Late = nil
 	}
 	local.Duplicate = get(intents.DuplicateRow(r.System, r.Rec.Key).Load(t.Tx))(r)
-	for _, in := range slices.Concat(local.Creates, local.LateCreates) {
+	for _, in := range slices.Concat(own.Open, own.Late) {
 		loadRecord(r, in.Record)
 	}
 	if local.Duplicate != nil {
 		loadRecord(r, local.Duplicate.Create.Record)
 	}
-	if local.Duplicate != nil || len(local.LateCreates) > 0 { // the delete of a duplicate is a write of its own
+	if local.Duplicate != nil || len(own.Late) > 0 { // the delete of a duplicate is a write of its own
 		loadRecord(r, r.LocalID())
 	}
 }
@@ -119,12 +126,12 @@ func creates(writes ...*plan.Intent) (all []*plan.Intent) {
 }
 
 // loadMatches loads the shared records that a local one may be, and sets r.ID.
-func loadMatches(r *run) {
-	t, rc, local := r.t, r.Context, &r.Local
+func loadMatches(r *run, in *stages.IdentifyInput) {
+	t, rc, local := r.t, r.Context, &in.Local
 	var err error
 	local.ByKey, local.KeyMatch, err = links.MatchByKey(t, rc)
 	r.check(err)
-	candidate, _ := stages.Candidate(r.Planner)
+	candidate, _ := stages.Candidate(in)
 	loadRecord(r, candidate)
 	local.Former, local.FormerCertain, err = links.FormerRecord(t, rc)
 	r.check(err)
@@ -145,15 +152,15 @@ func loadMatches(r *run) {
 		r.Shadow = nil
 	case r.Pact.PrimaryKey:
 		local.Disputed = get(links.MissingKeyTarget(t, rc, r.ID, true))(r)
-		if r.Existing {
+		if local.Existing {
 			local.Policy = get(links.InitialSyncPolicy(t, r.System))(r)
 		}
 	}
 }
 
 // loadBlocked loads the shared records that a local one would keep from being created.
-func loadBlocked(r *run) {
-	t, local := r.t, &r.Local
+func loadBlocked(r *run, local *plan.LocalFacts) {
+	t := r.t
 	if local.Blocked = get(links.BlockedByKey(t, r.Context))(r); len(local.Blocked) == 0 {
 		return
 	}
@@ -185,11 +192,11 @@ func loadEarlierLink(r *run, id crdt.RecordID) {
 }
 
 // loadShared loads the facts for the create of a shared record.
-func loadShared(r *run) {
-	t, rc, shared := r.t, r.Context, &r.Shared
+func loadShared(r *run, p *stages.Planners) *plan.SharedFacts {
+	t, rc, shared := r.t, r.Context, new(plan.SharedFacts)
 	known := loadRecord(r, r.ID)
 	if known.Shadow != nil || r.err != nil {
-		return
+		return shared
 	}
 	loadEarlierLink(r, r.ID)
 	if known.Write != nil {
@@ -201,7 +208,7 @@ func loadShared(r *run) {
 	}
 	life := r.Life(r.ID)
 	if life.IsZero() || plan.IsDeleted(&life) {
-		return
+		return shared
 	}
 	r.Allowed.CreateIn = r.allowance(model.BrakeCreateIn)
 	r.check(links.LoadKeyMatches(t, rc, r.ID, shared))
@@ -213,6 +220,7 @@ func loadShared(r *run) {
 	r.check(links.LoadSame(t, rc, r.ID, shared))
 	r.check(links.LoadExisting(t, rc, &life, shared))
 	shared.ForeignKey, shared.Reference = get(links.MissingKeyTarget(t, rc, r.ID, false))(r), get(refs.MissingTarget(t, r.System, r.ID))(r)
-	r.check(refs.LoadTargets(t, r.Planner, nil))
+	r.check(refs.LoadTargets(t, p.Fields, nil))
 	loadInputs(r, r.ID)
+	return shared
 }

@@ -13,6 +13,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -25,58 +27,56 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// syncRecord takes one read through the five stages. A stage that leaves the record without a link is the last.
-func syncRecord(r *run) {
-	if r.Shadow == nil && !r.stage(loadLocal, identify) {
+// syncRecord takes one read through the five stages. link is the link that a create has just made, if any. A stage that leaves the
+// record without a link is the last.
+func syncRecord(r *run, link stages.NewLink) {
+	if r.Shadow == nil {
+		if link = runStage(r, identify, loadIdentify(r)); !r.isLinked() {
+			return
+		}
+	}
+	confirmed := runStage(r, stages.Confirm, loadConfirm(r, link))
+	if !r.isLinked() || confirmed.Mode == stages.Ignored {
 		return
 	}
-	if !r.stage(loadLinked, stages.Confirm) || r.Mode == plan.Ignored {
+	captured := runStage(r, stages.Capture, loadCapture(r, &confirmed, link.Existing))
+	if !r.isLinked() || !captured.Continues {
 		return
 	}
-	if !r.stage(loadChanges, stages.Capture) || r.Mode != plan.Synced {
-		return
-	}
-	if r.stage(loadDeletion, stages.Resolve) {
-		r.stage(loadForeignKeys, stages.Write)
+	writable := runStage(r, stages.Resolve, loadResolve(r, &confirmed, &captured))
+	if r.isLinked() {
+		runRule(r, stages.Write, loadWrite(r, &confirmed, &captured, writable))
 	}
 }
 
-// A run is the way of one record through some stages.
+// A run is the way of one record through some stages. It keeps the facts that several stages read, so that they are loaded once.
 type run struct {
 	*plan.Planner
 	t    *txn.Txn
-	read *connectors.Record // as the system returned it, or nil
+	read *connectors.Record // the record as the system returned it, or nil
+
+	fields  plan.FieldFacts
+	entries plan.EntryFacts
 	// linkedKey and entriesKey are the local keys for which the facts of a linked record and of its entries were loaded.
 	linkedKey, entriesKey connectors.Key
 	loadedEntries         map[crdt.RecordID]bool
 	stale                 []crdt.RecordID // the records whose facts the last stage has changed
-	err                   error           // the first; no stage runs after it
+
+	held bool  // a stage had a bug, and its record is held
+	err  error // the first error; no stage runs after it
 }
 
-// newRun begins the run of the record id in a system. Call end after its last stage.
+// newRun begins the run of the record id in a system.
 func newRun(t *txn.Txn, system string, id crdt.RecordID) *run {
-	r := &run{Planner: t.Planner, t: t}
-	if t.Planner = nil; r.Planner == nil {
-		r.Planner = &plan.Planner{Env: &t.Env, Context: new(plan.Context)}
-	}
-	before := r.Before[:0]
-	*r.Context = plan.Context{}
-	r.System, r.Sys, r.Pact, r.Before = system, t.Config.Systems[system], t.PactOf(system), before
-	r.restart(id)
+	return runIn(t, &plan.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system)}, id)
+}
+
+// runIn begins the run of the record id in the context rc.
+func runIn(t *txn.Txn, rc *plan.Context, id crdt.RecordID) *run {
+	facts := plan.Facts{ID: id, DryRun: txn.IsDryRun(t), Preview: t.IsPreview()}
+	r := &run{Planner: &plan.Planner{Env: &t.Env, Context: rc, Facts: facts}, t: t, read: rc.Rec}
+	r.fields.EntryLinks = &r.entries.Links
 	return r
-}
-
-// restart forgets all but the context.
-func (r *run) restart(id crdt.RecordID) {
-	*r = run{Planner: r.Planner, t: r.t, read: r.Rec}
-	r.Reset(id)
-	r.DryRun, r.Preview = txn.IsDryRun(r.t), r.t.IsPreview()
-}
-
-// end releases the planner, and returns the first error.
-func (r *run) end() error {
-	r.t.Planner = r.Planner
-	return r.err
 }
 
 // check keeps the first error.
@@ -86,40 +86,50 @@ func (r *run) check(err error) {
 	}
 }
 
-// stage loads facts, runs the rules, and applies their actions. It reports whether the record is linked then.
-func (r *run) stage(load func(*run), rules func(*plan.Planner)) (linked bool) {
-	if r.inspect(load, rules); r.err != nil {
-		return false
-	}
-	if r.err = apply(r); errors.Is(r.err, plan.ErrFact) {
-		r.err = holdForBug(r, r.err)
-		return false
-	}
-	return r.err == nil && r.Shadow != nil
-}
+// isLinked reports whether the last stage has succeeded, and has left the record with a link.
+func (r *run) isLinked() bool { return r.err == nil && !r.held && r.Shadow != nil }
 
-// inspect is stage without applying the actions.
-func (r *run) inspect(load func(*run), rules func(*plan.Planner)) {
-	if r.err != nil {
-		return
-	}
+// beginStage brings the facts that all stages read up to date, and returns the planners for the next stage. confirmed is the result of
+// [stages.Confirm], or nil before that stage.
+func (r *run) beginStage(confirmed *stages.Confirmed) *stages.Planners {
 	for _, id := range slices.Compact(r.stale) {
 		reload(r, id)
 	}
-	r.stale = r.stale[:0]
+	r.stale = nil
 	loadSystem(r)
-	if load(r); r.err == nil {
-		rules(r.Planner)
+	if confirmed == nil {
+		confirmed = &stages.Confirmed{}
+	}
+	return stages.NewPlanners(r.Planner, &r.fields, &r.entries, confirmed)
+}
+
+// runStage calls a stage with its input, applies the stage's actions, and returns its result. It does nothing if loading the input
+// has failed.
+func runStage[In, Out any](r *run, stage func(In) Out, in In) (out Out) {
+	runRule(r, func(in In) { out = stage(in) }, in)
+	return out
+}
+
+// runRule is runStage for a rule that has no result.
+func runRule[In any](r *run, rule func(In), in In) {
+	if r.err != nil {
+		return
+	}
+	rule(in)
+	if r.err = apply(r); errors.Is(r.err, plan.ErrFact) {
+		r.held, r.err = true, holdForBug(r, r.err)
 	}
 }
 
 // identify is [stages.Identify], and leaves a shadow in the planner only if the record is linked then.
-func identify(p *plan.Planner) {
-	if !stages.Identify(p) {
+func identify(p *stages.IdentifyInput) stages.NewLink {
+	link := stages.Identify(p)
+	if !link.Linked {
 		p.Shadow = nil
 	} else if p.Shadow == nil { // an action makes the link
 		p.Shadow = &shadow.Record{ID: p.ID}
 	}
+	return link
 }
 
 // NewContext returns the context for a read of a record, without its shadow.
@@ -144,11 +154,12 @@ func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read plan.R
 	r := newRun(t, system, crdt.RecordID{})
 	setRead(t, r.Context, rec, read)
 	t.Fail(record.ForgetReplacedValues(t, r.Context))
-	return ingest(r)
+	return ingest(r, stages.NewLink{})
 }
 
-// ingest syncs the read of r, and ends r. If the record is linked to r.ID, that saves the lookup of the link.
-func ingest(r *run) (err error) {
+// ingest syncs the read in the context of r, with fresh facts. If the record is linked to r.ID, that saves the lookup of the link.
+// link is as for syncRecord.
+func ingest(r *run, link stages.NewLink) (err error) {
 	t, rc, id := r.t, r.Context, r.ID
 	if rc.Shadow = nil; !id.IsZero() {
 		if rc.Shadow, err = t.LoadShadow(rc.System, id); err != nil {
@@ -166,71 +177,93 @@ func ingest(r *run) (err error) {
 		return err
 	}
 	system := r.SystemFacts
-	r.restart(id)
+	r = runIn(t, rc, id)
 	r.SystemFacts = system
-	syncRecord(r)
-	if r.err == nil {
-		r.check(refs.FollowParents(t, rc.System, rc.Rec))
+	if syncRecord(r, link); r.err != nil {
+		return r.err
 	}
-	return r.end()
+	return refs.FollowParents(t, rc.System, rc.Rec)
 }
 
 // WriteFromShadow returns the result of [stages.WriteFromShadow] for the record id, if that is linked to key.
 func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) (started bool, err error) {
-	err = Run(t, system, id, func(p *plan.Planner) { started = p.Shadow != nil && p.Shadow.Key == key && stages.WriteFromShadow(p) })
+	err = Run(t, system, id, func(p *plan.FieldPlanner) {
+		started = p.Shadow != nil && p.Shadow.Key == key && stages.WriteFromShadow(p)
+	})
 	return started, err
 }
 
 // Run applies the actions of a rule for a shared record that was not read. The rule has the facts about the record and its link, if any.
 // It does not run if the system has no active pact.
-func Run(t *txn.Txn, system string, id crdt.RecordID, rule func(*plan.Planner)) error {
-	return runStage(newRun(t, system, id), loadLink, rule)
+func Run(t *txn.Txn, system string, id crdt.RecordID, rule func(*plan.FieldPlanner)) error {
+	r := newRun(t, system, id)
+	if r.Pact == nil {
+		return nil
+	}
+	p := r.beginStage(nil)
+	loadLink(r)
+	runRule(r, rule, p.Fields)
+	return r.err
 }
 
-// RunWithEntries is like Run, and adds the facts about the record's entries. An unlinked record gets an empty shadow.
-func RunWithEntries(t *txn.Txn, system string, id crdt.RecordID, rule func(*plan.Planner)) error {
-	return runStage(newRun(t, system, id), func(r *run) {
-		loadLink(r)
-		r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: id})
-		loadEntries(r)
-	}, rule)
+// RunWithEntries is like Run for a rule about the record's entries. An unlinked record gets an empty shadow.
+func RunWithEntries(t *txn.Txn, system string, id crdt.RecordID, rule func(*entries.Planner)) error {
+	return runEntryRule(newRun(t, system, id), loadEntries, rule)
 }
 
-// RunForEntry is like RunWithEntries for one entry.
-func RunForEntry(t *txn.Txn, system string, id, child crdt.RecordID, rule func(*plan.Planner)) error {
-	return runStage(newRun(t, system, id), func(r *run) {
-		loadLink(r)
-		r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: id})
+// RunForEntry is like RunWithEntries, but loads only the entry child.
+func RunForEntry(t *txn.Txn, system string, id, child crdt.RecordID, rule func(*entries.Planner)) error {
+	return runEntryRule(newRun(t, system, id), func(r *run) {
 		loadEntryLinks(r)
 		loadEntry(r, child)
 	}, rule)
 }
 
+func runEntryRule(r *run, load func(*run), rule func(*entries.Planner)) error {
+	if r.Pact == nil {
+		return nil
+	}
+	p := r.beginStage(nil)
+	loadLink(r)
+	r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: r.ID})
+	load(r)
+	runRule(r, rule, p.Entries)
+	return r.err
+}
+
 // RunCreate is like Run for a rule that may create the record. attempts counts earlier failures.
-func RunCreate(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, rule func(*plan.Planner)) error {
+func RunCreate(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, rule func(*lifecycle.CreateInput)) error {
 	r := runOfKey(t, system, id, "")
+	if r.Pact == nil {
+		return nil
+	}
 	r.Attempts = attempts
-	return runStage(r, loadShared, rule)
+	p := r.beginStage(nil)
+	runRule(r, rule, &lifecycle.CreateInput{Planner: r.Planner, Fields: p.Fields, Shared: loadShared(r, p)})
+	return r.err
 }
 
-// runStage runs the only stage of r.
-func runStage(r *run, load func(*run), rule func(*plan.Planner)) error {
-	if r.Pact != nil {
-		r.stage(load, rule)
-	}
-	return r.end()
+// InspectLinked calls a rule with the facts about the read of a linked record in rc, and discards the rule's actions.
+func InspectLinked(t *txn.Txn, rc plan.Context, rule func(*stages.Planners)) error {
+	r := runIn(t, &rc, rc.Shadow.ID)
+	return inspect(r, rule, loadConfirm(r, stages.NewLink{}).Planners)
 }
 
-// Inspect calls a rule with the facts about the read in rc, and discards its actions.
-func Inspect(t *txn.Txn, rc plan.Context, rule func(*plan.Planner)) error {
-	r := newRun(t, rc.System, crdt.RecordID{})
-	*r.Context, r.read = rc, rc.Rec // r is not ended, because the next run would reuse memory of rc
-	if rc.Shadow == nil {
-		r.inspect(loadSelection, rule)
-	} else {
-		r.ID = rc.Shadow.ID
-		r.inspect(loadLinked, rule)
+// InspectUnlinked is like InspectLinked for a record without a link. Of its local facts, the rule gets only the requests to share or
+// exclude it.
+func InspectUnlinked(t *txn.Txn, rc plan.Context, rule func(*stages.IdentifyInput)) error {
+	r := runIn(t, &rc, crdt.RecordID{})
+	in := &stages.IdentifyInput{Planners: r.beginStage(nil)}
+	loadSelection(r, &in.Local)
+	return inspect(r, rule, in)
+}
+
+// inspect is runRule without applying the actions.
+func inspect[In any](r *run, rule func(In), in In) error {
+	if r.err != nil {
+		return r.err
 	}
+	rule(in)
 	_, _, err := r.Finish()
-	return cmp.Or(r.err, err)
+	return err
 }

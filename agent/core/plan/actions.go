@@ -13,38 +13,42 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Action is one change of the agent's state. The types below are all that there are, and package pipeline applies them in order.
-// Unless they name another, they concern the planner's system and record.
+// Action is one change of the agent's state. This file has all types of actions, and package pipeline applies them in the order in
+// which the rules have added them. An action concerns the planner's system and record, unless its fields name another.
 type Action interface{ isAction() }
 
 // Ops and the shadow.
 type (
-	// Emit appends an op to the outbox.
+	// Emit appends an op to the outbox, from where it goes to the hub. Use [Planner.Emit], which numbers and encrypts the op.
 	Emit struct {
 		*Op
 		Sealed *outbox.Entry
 	}
-	// EmitAfter sets a register on top of its current version. Unlike Emit, it may follow an action that publishes something.
+	// EmitAfter sets a register on top of its current version. The op is numbered only when the action is applied, so it follows the
+	// ops of all earlier actions. A new ticket's lifecycle is sent in this way, after its fields and its link.
 	EmitAfter struct{ *Op }
-	// SetShadow stores the shadow as it is at the end of the stage.
+	// SetShadow stores the shadow as it is at the end of the stage. Use [Planner.EditShadow].
 	SetShadow struct{ Shadow *shadow.Record }
-	// SetLoop stores the count of the loop detector, or deletes it if Loop is nil.
+	// SetLoop stores the loop detector's count for a field, or deletes the count if Loop is nil.
 	SetLoop struct {
 		Field crdt.Field
 		Loop  *Loop
 	}
-	// SetDefended stores the defended edit of a field, or deletes it if Edit is nil.
+	// SetDefended stores the edit of a field that the agent defends if it loses a conflict, or deletes it if Edit is nil.
 	SetDefended struct {
 		Field crdt.Field
 		Edit  *DefendedEdit
 	}
-	// KeepOverwritten stores local values that are replaced without having been shared, so that they can be restored.
+	// KeepOverwritten stores local values that the agent replaces although they were never shared, so that an operator can restore
+	// them. An example is a user's edit of a field that this system only receives.
 	KeepOverwritten struct {
-		Field  crdt.Field
+		Field crdt.Field
+		// Reason is why the values were not shared.
 		Reason shadow.Unshared
-		User   string // who had set them; "" if unknown
+		// User is who had set the values, or "" if that is unknown.
+		User   string
 		Locals model.Tuple
-		// Value is their value in the pact, if Converted is set.
+		// Value is what Locals would be in the pact. It is valid only if Converted is set.
 		Value     value.Value
 		Converted bool
 	}
@@ -52,52 +56,61 @@ type (
 
 // Holds and other waits.
 type (
-	// OpenHold opens a hold, and replaces any on the same field.
+	// OpenHold opens a hold, and replaces any other hold on the same field.
 	OpenHold struct{ model.Hold }
-	// Refuse opens a hold that the agent retries by itself.
+	// Refuse opens the hold of a write that the system has refused. The agent retries such a write by itself, with backoff.
 	Refuse struct {
 		model.Hold
 		Cause model.RefusalCause
 	}
-	// Release retries a refused write.
+	// Release retries a refused write now.
 	Release struct{ model.Hold }
-	// RetryIfChanged retries the record's refused writes if it had another State after their last attempt.
+	// RetryIfChanged retries the record's refused writes if the record has changed since their last attempt. For example, a user may
+	// have filled in the field that a transition requires. State is a fingerprint of the record as it is now.
 	RetryIfChanged struct{ State string }
-	// RetryAlike probes the refused writes that resemble one that has succeeded.
+	// RetryAlike tries the refused writes that resemble the successful write Intent. A permission may have been granted since.
 	RetryAlike struct{ Intent *Intent }
-	// CloseHold closes a hold.
+	// CloseHold closes the hold of a field, or of the whole record if Field is "".
 	CloseHold struct {
 		Record crdt.RecordID
 		Field  crdt.Field
 	}
-	// Decide stores or deletes the decision on a hold.
+	// Decide stores an operator's decision on a hold, or deletes the stored decision if Decision is undecided.
 	Decide struct {
 		Record crdt.RecordID
 		model.Decision
 	}
 	// CountChange counts a change toward the limit of a brake, or engages the brake if the limit is reached.
 	CountChange struct{ Brake model.BrakeKind }
-	// Wait queues an item of a system. It is due at AtMillis or, with Backoff, after that many failed Attempts but no sooner. Reason
-	// says what it waits for, unless that is only its turn. A Fresh item goes ahead of the backlog. A Missing one backs off because the
-	// system does not return its record.
+	// Wait queues the read or the create of a record.
 	Wait struct {
 		Place
-		AtMillis                int64
-		Backoff, Fresh, Missing bool
-		Attempts                uint64
-		Cause                   model.WorkCause
-		Reason                  string
+		// AtMillis is the earliest time at which the item is due.
+		AtMillis int64
+		// Backoff delays the item further, by a time that grows with Attempts.
+		Backoff bool
+		// Attempts is how often the item has failed.
+		Attempts uint64
+		// Fresh puts the item ahead of the backlog, so that a new ticket does not wait for a backfill.
+		Fresh bool
+		// Missing is true if the item backs off because the system does not return the record.
+		Missing bool
+		// Cause is why the record is queued.
+		Cause model.WorkCause
+		// Reason tells an operator what the item waits for. It is "" if the item only waits for its turn.
+		Reason string
 	}
-	// DropTombstone forgets that the deletion of a local record was listed.
+	// DropTombstone forgets that a listing has reported a local record as deleted.
 	DropTombstone struct{ Key connectors.Key }
-	// EndBackoff makes an item due that waits after a failure.
+	// EndBackoff makes an item due now that is waiting after a failure.
 	EndBackoff struct{ Item model.Item }
-	// Await queues a record after an event of another one.
+	// Await queues the record Referrer when the event Until happens to another record. For example, a subtask is queued when its
+	// parent has been linked.
 	Await struct {
 		Until    wait.Until
 		Referrer Place
 	}
-	// AwaitListing queues a record once a listing of a system has been read that started at or after a time.
+	// AwaitListing queues the record Referrer once the agent has read a listing of System that started at or after SinceMillis.
 	AwaitListing struct {
 		System      string
 		SinceMillis int64
@@ -109,9 +122,11 @@ type (
 		Target, Referrer Place
 		IsParent         bool
 	}
-	// AwaitHub has the record read again when the hub has decided about one of its ops.
+	// AwaitHub has the record read again when the hub has accepted or refused the op Op. Until then, the agent does not overwrite the
+	// edit that the op carries.
 	AwaitHub struct{ Op crdt.OpID }
-	// AwaitDecision lists an existing record until the system has decided between copying and linking.
+	// AwaitDecision puts a record that is older than the sync on a waiting list. The record stays there until an operator has decided
+	// whether such records are copied or linked.
 	AwaitDecision struct {
 		Kind model.ExistingKind
 		Item model.Item
@@ -120,112 +135,130 @@ type (
 
 // Writes.
 type (
-	// StartWrite stores an intent and requests its write. With Deltas, the write follows from the intent; see intents.StartDeltas.
+	// StartWrite stores an intent, and asks the driver to perform its write. Use [Planner.StartWrite].
 	StartWrite struct {
-		Intent    *Intent
-		Write     connectors.Write
+		Intent *Intent
+		Write  connectors.Write
+		// Unguarded lists the fields that the driver checks just before the write, in a system without conditional writes. It may be nil.
 		Unguarded *effect.Unguarded
-		Deltas    bool
+		// Deltas is true if the write only adds to counters. Write is then empty, and intents.StartDeltas derives it from Intent.
+		Deltas bool
 	}
-	// AddWrite gives an intent a new ID, and stores it without requesting its write. With InDoubt, that may have been sent.
+	// AddWrite gives an intent a new ID and stores it, but performs no write. It stands for a create that an earlier run of the agent
+	// may have sent. With InDoubt, the agent waits for that create to show before it tries again.
 	AddWrite struct {
 		Intent  *Intent
 		InDoubt bool
 	}
-	// RepeatWrite sends an open write again.
+	// RepeatWrite sends an open write again. The system recognizes the repetition by its correlation key.
 	RepeatWrite struct{ Intent *Intent }
-	// LookUp searches for the result of an open create by its correlation key.
+	// LookUp searches the system for the correlation key of an open create, to find out whether the create has happened.
 	LookUp struct{ Intent *Intent }
-	// SaveWrite stores an open write.
+	// SaveWrite stores the changes that a rule has made to an open write.
 	SaveWrite struct{ Intent *Intent }
-	// DoubtWrite stores that the result of the open write is ambiguous.
+	// DoubtWrite stores that an open write may or may not have taken effect, as after a timeout.
 	DoubtWrite struct{ Intent *Intent }
-	// CloseWrite deletes an open write.
+	// CloseWrite deletes an open write, so that the record can have its next write.
 	CloseWrite struct{ Intent *Intent }
-	// SuspendWrite closes an open write, and keeps it for later.
+	// SuspendWrite closes an open write, and keeps it to be confirmed when the record syncs again; see Facts.Suspended.
 	SuspendWrite struct{ Intent *Intent }
-	// SaveUnconfirmed stores an ambiguous write that may still take effect.
+	// SaveUnconfirmed stores a write that the agent has given up, but that may still take effect.
 	SaveUnconfirmed struct{ Intent *Intent }
-	// DropUnconfirmed deletes one.
+	// DropUnconfirmed deletes such a write, because it has taken effect or no longer can.
 	DropUnconfirmed struct{ Intent *Intent }
-	// SetSearch stores the progress of the search for the fields without which a create is accepted, or deletes it if Search is nil.
+	// SetSearch stores how far the agent is in its search for the fields that make the system refuse a create. It deletes the
+	// search if Search is nil.
 	SetSearch struct {
 		Record crdt.RecordID
 		Search *agentv1.CreateSearch
 	}
-	// ClaimUniqueValues asks the deleted rows that have a unique value of a refused create to give it up.
+	// ClaimUniqueValues follows a create that was refused because a unique value is taken. If a row that is waiting to be deleted has
+	// that value, the row gives it up; see OfferUniqueValues.
 	ClaimUniqueValues struct{ Intent *Intent }
-	// SetDuplicate stores that the local record is a duplicate, or is none if Duplicate is nil.
+	// SetDuplicate marks the local record as a duplicate, or removes the mark if Duplicate is nil.
 	SetDuplicate struct{ Duplicate *Duplicate }
 )
 
 // Links.
 type (
-	// Link links a local record, whose shadow is as given at the end of the stage.
+	// Link links the local record, and stores Shadow as it is at the end of the stage. Use [Planner.Link].
 	Link struct{ Shadow *shadow.Record }
-	// LinkCreated links the local record Key as the result of a create, and publishes that unless Context.LinkDue is set.
+	// LinkCreated links the local record Key as the result of the create Intent.
 	LinkCreated struct {
 		Intent *Intent
 		Key    connectors.Key
+		// PublishLater is true if the Confirm stage follows, and publishes the link. Otherwise this action publishes it.
+		PublishLater bool
 	}
-	// ReportAbsent tells the other sites that their edits no longer reach the record.
-	ReportAbsent struct{ model.Absence }
-	// SetSurvivor stores the record into which a user has merged this one.
-	SetSurvivor struct{ Record crdt.RecordID }
-	// TakeLink moves the link of the local record from a peer to this system.
+	// InheritLink moves the shared record's link from a local record that is gone to the record that was read, which has the same
+	// natural key. Recreated is false if the record has only moved, and so has kept its history.
+	InheritLink struct{ Recreated bool }
+	// TakeLink moves the link of a ticket from the project that the ticket has left to this system.
 	TakeLink struct{ *Move }
-	// PublishLink sets the link register to a value with a checkpoint.
+	// PublishLink sets the record's link register to Value, which names the local key and has a checkpoint.
 	PublishLink struct{ Value value.Value }
-	// Unlink ends the link of a record, which may then be linked or created again. With a Reason, that is added to the journal, and the
-	// local record is read again.
+	// ReportAbsent tells the other sites that their edits no longer reach the record, for example because it was deleted here.
+	ReportAbsent struct{ model.Absence }
+	// SetSurvivor stores that a user has merged this ticket into the ticket of the shared record Record, which gets its new comments.
+	SetSurvivor struct{ Record crdt.RecordID }
+	// Unlink ends the link of Record, which may then be linked or created again. If there is a Reason, it is added to the journal, and
+	// the local record is read again.
 	Unlink struct {
 		Record crdt.RecordID
 		Reason string
 	}
-	// Unfollow unlinks a follower, or another record, as an operator would.
+	// Unfollow ends the record's link as if an operator had unlinked it, so the local record is not shared again. Most such records
+	// are followers.
 	Unfollow struct{ Reason string }
-	// MarkUnshared tells the other sites that the system no longer shares a record, if that came from it.
+	// MarkUnshared tells the other sites that the system no longer shares Record. It does nothing if the record came from another system.
 	MarkUnshared struct{ Record crdt.RecordID }
-	// Merge merges the shared record with another that is the same.
+	// Merge merges the shared record with the shared record With, because both describe the same thing, such as one person.
 	Merge struct{ With crdt.RecordID }
-	// IndexUnlinked indexes the unlinked record by its natural key.
+	// IndexUnlinked adds the unlinked local record to the index of natural keys, so that no second record with its key is created.
 	IndexUnlinked struct{ OutOfScope bool }
-	// IndexReferrer stores that a record refers to a target, which must therefore be deleted after it.
+	// IndexReferrer stores that Referrer refers to Target. Target is then deleted only after Referrer.
 	IndexReferrer struct{ Target, Referrer Place }
-	// SaveCopy stores the copy of an erased record, with a state that is open.
+	// AwaitAdoption notes that the local record was a copy in an earlier sync, so that no second copy is created when its original is
+	// shared again. Former is the link that it had.
+	AwaitAdoption struct{ Former *shadow.Former }
+	// AddErasedCopy stores that the local record is a copy of the erased record Erased, and so is to be deleted.
+	AddErasedCopy struct{ Erased crdt.RecordID }
+	// SaveCopy stores the progress of removing the copy of an erased record, while that work is open.
 	SaveCopy struct {
 		Copy  *ErasedCopy
 		State model.CopyState
 	}
-	// CloseCopy is SaveCopy for the other states. It closes the copy's hold, and the next purge removes its local key.
+	// CloseCopy stores that the copy of an erased record was deleted, or that an operator keeps it. It closes the copy's hold, and
+	// the next purge of the store removes the copy's local key.
 	CloseCopy SaveCopy
-	// ForgetExisting removes a local record from the existing ones that await the decision.
+	// ForgetExisting removes a local record from the waiting list of [AwaitDecision].
 	ForgetExisting struct{ Key connectors.Key }
 )
 
-// Entries.
+// Comments, worklogs and files.
 type (
-	// PutEntryLink stores the link of an entry of Parent.
+	// PutEntryLink stores the link between a local entry and a shared entry of the record Parent.
 	PutEntryLink struct {
 		Parent crdt.RecordID
 		Link   shadow.EntryLink
 	}
-	// UnlinkEntry ends one.
+	// UnlinkEntry deletes the link of an entry.
 	UnlinkEntry struct{ Link shadow.EntryLink }
-	// AddChild indexes a new entry, ahead of its echo in the feed.
+	// AddChild lists a newly shared entry under its record at once, before the feed has returned the entry's ops.
 	AddChild struct{ Child crdt.RecordID }
-	// SetFileSum stores the description of a local file, or deletes it if Sum is nil.
+	// SetFileSum stores the size and the checksum of a local file, or deletes them if Sum is nil.
 	SetFileSum struct {
 		File FileKey
 		Sum  FileSum
 	}
-	// Transfer queues the read or the download of a file.
+	// Transfer queues the read of a local file, or the download of a shared file.
 	Transfer struct{ Item model.Item }
-	// ForgetFetched drops the mark of a content that was written, or must be fetched again.
+	// ForgetFetched forgets that the content of a shared file has arrived. The file was written, or must be downloaded again.
 	ForgetFetched struct{ Child crdt.RecordID }
-	// DiscoverMerge has a record read whose entries appear in this one.
+	// DiscoverMerge has the ticket of Shadow read, because its comments have appeared in this ticket. A user may have merged the two.
 	DiscoverMerge struct{ Shadow *shadow.Record }
-	// AddCommand stores the command in a note, unless it is known. Position is its place among the record's notes and comments.
+	// AddCommand stores the command that a user has written in a note, unless the agent knows it already. Position is the note's
+	// place among the record's notes and comments, which orders commands with the same time.
 	AddCommand struct {
 		Note     *connectors.Entry
 		Position int
@@ -234,9 +267,9 @@ type (
 
 // Reports.
 type (
-	// Notify reports an event to the operator.
+	// Notify reports an event to the driver, which counts or logs it. Use [Planner.Notify].
 	Notify struct{ effect.Notice }
-	// Journal adds a line to the journal of a record or entry.
+	// Journal adds a line to the history of a record or entry. Use [Planner.Journal].
 	Journal struct {
 		Record crdt.RecordID
 		Line   journal.Line
@@ -248,46 +281,79 @@ type Task uint8
 
 // The values of Task.
 const (
-	WakeOtherSystems Task = iota // queue the record in the agent's other systems
-	DropSuspended                // delete its suspended write
-	DropLeftovers                // delete some entry links of an earlier link
-	InvalidateRead               // ignore the result of its read in flight
-	RecheckSoon                  // read it again for a while, if the system does not list changes of entries
+	// WakeOtherSystems queues the record in the agent's other systems, so that they get an edit without waiting for the hub.
+	WakeOtherSystems Task = iota
+	// DropSuspended deletes the record's suspended write.
+	DropSuspended
+	// DropLeftovers deletes a batch of the entry links that remain from an earlier link of the record.
+	DropLeftovers
+	// InvalidateRead discards the result of the record's read in flight, because that read may predate a write.
+	InvalidateRead
+	// RecheckSoon has the record read again for a while, in a system that does not list edits of comments. Users often correct a
+	// comment right after they have posted it.
+	RecheckSoon
 
-	PublishPlainLink // set its link register, unless the link is implied
-	EnsureLink       // the same, unless the register is written
-	PublishNullLink  // tell the other members that it is no longer synced here
-	InheritLink      // pass its link on to the local record that was read
-	Exclude          // mark the local record as unlinked from it
-	ForgetMerge      // forget that a user had merged it into another
-	StopSyncing      // end its merges, and the holds for its absence elsewhere
-	ResumeSyncing    // open those holds again
-	FinishMerge      // go on with a merge of shared records that has waited
+	// PublishPlainLink sets the record's link register without a checkpoint. It sends nothing if the link follows from a primary key.
+	PublishPlainLink
+	// EnsureLink is like PublishPlainLink, but only if the link register is still unwritten.
+	EnsureLink
+	// PublishNullLink clears the link register, which tells the other sites that the record is no longer synced in this system.
+	PublishNullLink
+	// Exclude marks the local record as unlinked by an operator, so that it is not linked or shared again.
+	Exclude
+	// KeepUnlinked publishes that the local record stays unlinked, because an operator had unlinked it in an earlier sync.
+	KeepUnlinked
+	// ForgetMerge undoes [SetSurvivor]: the ticket's new comments no longer go to the ticket that it was merged into.
+	ForgetMerge
+	// StopSyncing cleans up after a record that is paused or deleted. It ends the merges of tickets that involve the record, and closes
+	// the holds that say that its copy is missing elsewhere.
+	StopSyncing
+	// ResumeSyncing opens those holds again, for a record that syncs again.
+	ResumeSyncing
+	// FinishMerge continues a [Merge] of shared records that has had to wait, for example for a write.
+	FinishMerge
 
-	IndexShared       // index it by the key and the identifiers that it is being shared with
-	IndexReferences   // index its references, and queue the records that have waited for it
-	UnindexUnlinked   // remove the local record from the index of natural keys
-	ForgetUnlinked    // end all waits of the local record, which is gone or out of scope
-	ForgetTarget      // forget the references to the local record, which is gone
-	RewriteReferrers  // have the references to the local record written again, because it is about to get another key
-	ReleaseKey        // queue the rows and records that wait for its primary key
-	OfferUniqueValues // let creates claim its unique values
-	WithdrawOffers    // undo that
+	// IndexShared indexes a newly shared record by its natural key and its identifiers, before the feed has returned its ops.
+	IndexShared
+	// IndexReferences stores which records this record refers to, and queues the records that have waited for it to be linked.
+	IndexReferences
+	// UnindexUnlinked undoes [IndexUnlinked]: it removes the local record from the index of natural keys.
+	UnindexUnlinked
+	// ForgetUnlinked ends the waits and closes the holds of an unlinked local record that is gone or out of scope.
+	ForgetUnlinked
+	// ForgetTarget forgets which records refer to the local record, because it is gone.
+	ForgetTarget
+	// RewriteReferrers has all references to the local record written again. The record is about to be created anew, with another key.
+	RewriteReferrers
+	// ReleaseKey queues the rows and the shared records that are waiting for this record's primary key.
+	ReleaseKey
+	// OfferUniqueValues lets creates claim the unique values of this row, whose delete is blocked; see [ClaimUniqueValues].
+	OfferUniqueValues
+	// WithdrawOffers ends OfferUniqueValues: creates can no longer claim this row's unique values.
+	WithdrawOffers
 
-	AwaitAdoption  // index the local record under the shared one of its former link
-	FinishAdoption // index it if it is a follower, and queue the local records that wait for the shared one
-	KeepUnlinked   // publish that the local record is unlinked, as it was before
-	SeekOriginals  // sweep the sync's systems, once their former links are known
-	NoteFormerRow  // store that the table still has rows of an earlier sync
+	// FinishAdoption follows the linking of a record that had a link in an earlier sync. It queues the former copies that
+	// [AwaitAdoption] has noted for the shared record, and indexes the record if it is a follower.
+	FinishAdoption
+	// SeekOriginals has the sync's systems swept as soon as their former links are known, to find the records that had those links.
+	SeekOriginals
+	// NoteFormerRow stores that the table still has rows that an earlier sync had linked.
+	NoteFormerRow
 
-	AskAboutRestore // store that an operator must decide on the changes that the restored table has missed
+	// AskAboutRestore stores that an operator must decide whether the changes that a restored table has missed are written again.
+	AskAboutRestore
 
-	AnnounceExisting // tell the other sites that the system has existing records
-	CopyExisting     // decide to copy those
-	IndexExisting    // index the local record for linking
-	SettleExisting   // end its hold as an unmatched record
-	EraseAgain       // remove what an erased record has gained
-	AddErasedCopy    // note that the local record is the copy of an erased one
+	// AnnounceExisting tells the other sites that this system has records that are older than the sync.
+	AnnounceExisting
+	// CopyExisting decides that those records are copied, and not linked, because the binding says so.
+	CopyExisting
+	// IndexExisting indexes an existing local record by the values that it is to be linked by, such as its title.
+	IndexExisting
+	// SettleExisting closes the hold of an existing shared record that has found no match, because it no longer needs one.
+	SettleExisting
+
+	// EraseAgain removes from the store what an erased record has gained since its erasure, such as a new link.
+	EraseAgain
 )
 
 func (Emit) isAction()              {}
@@ -310,7 +376,7 @@ func (AwaitListing) isAction()      {}
 func (RequestTarget) isAction()     {}
 func (AwaitHub) isAction()          {}
 func (AwaitDecision) isAction()     {}
-func (*StartWrite) isAction()       {}
+func (StartWrite) isAction()        {}
 func (AddWrite) isAction()          {}
 func (RepeatWrite) isAction()       {}
 func (LookUp) isAction()            {}
@@ -342,8 +408,8 @@ func (Transfer) isAction()          {}
 func (ForgetFetched) isAction()     {}
 func (DiscoverMerge) isAction()     {}
 func (AddCommand) isAction()        {}
-func (*Notify) isAction()           {}
-func (*Journal) isAction()          {}
+func (Notify) isAction()            {}
+func (Journal) isAction()           {}
 func (Task) isAction()              {}
 func (SetSearch) isAction()         {}
 func (ClaimUniqueValues) isAction() {}
@@ -351,3 +417,6 @@ func (DropTombstone) isAction()     {}
 func (SaveCopy) isAction()          {}
 func (CloseCopy) isAction()         {}
 func (RetryAlike) isAction()        {}
+func (InheritLink) isAction()       {}
+func (AwaitAdoption) isAction()     {}
+func (AddErasedCopy) isAction()     {}

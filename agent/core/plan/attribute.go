@@ -20,36 +20,40 @@ const maxWriteTime = 10 * time.Second
 
 // Attribute corrects the actors of the new history entries that name the agent's account. Afterward,
 // Actor.Self marks a write of the agent, and the others are changes by [OwnRule] or by a user.
-// If the decision needs the rest of the feed, it changes nothing and returns true.
-func Attribute(p *Planner) (wait bool) {
-	in, ownAccount := p.OpenWrite(), p.OwnAccount
+// ownAccount lists the fields that a user has changed. If the decision needs the rest of the feed, Attribute changes nothing
+// and sets wait.
+func Attribute(p *FieldPlanner) (ownAccount []crdt.Field, wait bool) {
+	in := p.OpenWrite()
 	if len(p.Rec.History) == 0 || in != nil && (in.MayExist || in.AppliesDelete()) {
-		return false
+		return nil, false
 	}
-	beginFields(p)
+	p = newPass(p)
 	if changes, _ := newChanges(p, nil); p.IsRebuilding() || !slices.ContainsFunc(changes, func(c connectors.Change) bool { return c.Actor.Self }) {
-		return false
+		return nil, false
 	}
 	rec := *p.Rec
-	rec.History, p.OwnAccount = slices.Clone(rec.History), slices.Clip(p.OwnAccount)
+	rec.History = slices.Clone(rec.History)
 	for _, f := range p.Sys.Binding.Fields() {
 		created := in != nil && in.Kind == connectors.WriteCreate
 		if !KindOf(p.Pact, f).Versioned() || p.Shadow.Field(f).Observed == "" && !created {
 			continue
 		}
 		for _, local := range p.Locals(f) {
-			if attributeLocal(p, in, f, local, rec.History) {
-				p.OwnAccount = ownAccount
-				return true
+			byUser, wait := attributeLocal(p, in, f, local, rec.History)
+			if wait {
+				return nil, true
+			}
+			if byUser {
+				ownAccount = append(ownAccount, f)
 			}
 		}
 	}
 	p.Rec = &rec
-	return false
+	return ownAccount, false
 }
 
 // attributeLocal is Attribute for one local field of f. It changes out, a copy of the history.
-func attributeLocal(p *Planner, in *Intent, f crdt.Field, local string, out []connectors.Change) (wait bool) {
+func attributeLocal(p *FieldPlanner, in *Intent, f crdt.Field, local string, out []connectors.Change) (byUser, wait bool) {
 	own := ownAccountChanges(p, local)
 	written := indexOfWrite(p, in, f, own)
 	for _, i := range own {
@@ -58,7 +62,7 @@ func attributeLocal(p *Planner, in *Intent, f crdt.Field, local string, out []co
 			continue
 		}
 		if forgotten, wait := mayBeForgottenWrite(p, in, f, c); wait {
-			return true
+			return false, true
 		} else if forgotten {
 			continue
 		}
@@ -66,15 +70,14 @@ func attributeLocal(p *Planner, in *Intent, f crdt.Field, local string, out []co
 			c.Actor = OwnRule
 			continue
 		}
-		c.Actor.Self = false
-		p.OwnAccount = append(p.OwnAccount, f)
+		c.Actor.Self, byUser = false, true
 	}
-	return false
+	return byUser, false
 }
 
 // ownAccountChanges returns the indexes of the changes of a local field that the agent's account made
 // since the record was last captured.
-func ownAccountChanges(p *Planner, local string) (own []int) {
+func ownAccountChanges(p *FieldPlanner, local string) (own []int) {
 	mark := p.Shadow.HistoryID
 	at := indexOfMark(p.Rec.History, mark)
 	for i := at + 1; i < len(p.Rec.History); i++ {
@@ -87,7 +90,7 @@ func ownAccountChanges(p *Planner, local string) (own []int) {
 }
 
 // indexOfWrite returns the element of own that is the write in, or -1.
-func indexOfWrite(p *Planner, in *Intent, f crdt.Field, own []int) int {
+func indexOfWrite(p *FieldPlanner, in *Intent, f crdt.Field, own []int) int {
 	if !isWriting(in, f) {
 		return -1
 	}
@@ -107,7 +110,7 @@ func indexOfWrite(p *Planner, in *Intent, f crdt.Field, own []int) int {
 }
 
 // setsWrittenValue reports whether c sets the value of w, which the system may have normalized or truncated.
-func setsWrittenValue(p *Planner, f crdt.Field, c *connectors.Change, w FieldWrite) bool {
+func setsWrittenValue(p *FieldPlanner, f crdt.Field, c *connectors.Change, w FieldWrite) bool {
 	v, ok := w.Writes.Lookup(c.Field)
 	if !ok || v.Equal(c.New) {
 		return ok
@@ -119,13 +122,13 @@ func setsWrittenValue(p *Planner, f crdt.Field, c *connectors.Change, w FieldWri
 
 // isStepOfWrite reports whether c is an intermediate value of a write that a connector makes with
 // several calls, of which the last one made the change written. Each transition is a write of its own.
-func isStepOfWrite(p *Planner, in *Intent, f crdt.Field, c, written *connectors.Change) bool {
+func isStepOfWrite(p *FieldPlanner, in *Intent, f crdt.Field, c, written *connectors.Change) bool {
 	return in.Kind == connectors.WriteCreate ||
 		!isFreeText(p, f) && !p.Sys.Binding.UsesTransitions(f) && written.At.Sub(c.At) <= MinClockCorrection
 }
 
 // isEarlierWrite reports whether c is a transition or an unconfirmed update that took effect late.
-func isEarlierWrite(p *Planner, f crdt.Field, c *connectors.Change) bool {
+func isEarlierWrite(p *FieldPlanner, f crdt.Field, c *connectors.Change) bool {
 	return atIntermediateStatus(p, f, model.Tuple{{Name: c.Field, Value: c.New}}) || slices.ContainsFunc(p.Unconfirmed(), func(in *Intent) bool {
 		return in.Updates(f) && setsWrittenValue(p, f, c, in.Fields.Get(f))
 	})
@@ -133,7 +136,7 @@ func isEarlierWrite(p *Planner, f crdt.Field, c *connectors.Change) bool {
 
 // mayBeForgottenWrite reports whether c may be a write that this store lacks, because it is a restored
 // copy. That requires a change from before the agent started, and a version that the shadow lacks.
-func mayBeForgottenWrite(p *Planner, in *Intent, f crdt.Field, c *connectors.Change) (forgotten, wait bool) {
+func mayBeForgottenWrite(p *FieldPlanner, in *Intent, f crdt.Field, c *connectors.Change) (forgotten, wait bool) {
 	started := IncarnationMillis(p.Self.Incarnation)
 	if c.At.Add(-p.ClockAhead-MinClockCorrection).UnixMilli() > started || isDuringWrite(p, in, c.At) && in.CalledMillis >= started {
 		return false, false
@@ -145,7 +148,7 @@ func mayBeForgottenWrite(p *Planner, in *Intent, f crdt.Field, c *connectors.Cha
 }
 
 // isDuringWrite reports whether a time on the system's clock falls into the write in, which may be nil.
-func isDuringWrite(p *Planner, in *Intent, at time.Time) bool {
+func isDuringWrite(p *FieldPlanner, in *Intent, at time.Time) bool {
 	if in == nil {
 		return false
 	}
@@ -154,13 +157,13 @@ func isDuringWrite(p *Planner, in *Intent, at time.Time) bool {
 }
 
 // isDuringNote reports whether the agent added a note at a time on the system's clock.
-func isDuringNote(p *Planner, at time.Time) bool {
+func isDuringNote(p *FieldPlanner, at time.Time) bool {
 	return slices.ContainsFunc(Notes(p.Rec), func(note connectors.Entry) bool { return at.Sub(note.At).Abs() <= time.Second })
 }
 
 // reportSharedAccount adds a notice if the edit of f was made under the agent's account, and not through
 // another of its bindings.
-func reportSharedAccount(p *Planner, f crdt.Field) {
+func reportSharedAccount(p *FieldPlanner, f crdt.Field) {
 	if slices.Contains(p.OwnAccount, f) && len(p.Sys.Siblings)+len(p.Sys.Neighbors) == 0 {
 		notifyField(p, effect.NoticeSharedAccount, f)
 	}

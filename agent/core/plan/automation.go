@@ -30,7 +30,7 @@ type automated struct {
 // undoAutomations returns the record as it was before the newest changes of f, as long as automations
 // made them. It goes back no further than the history entry from, and the values in stop, which may be
 // nil. ok is false if there are no such changes, or they only normalized a text.
-func undoAutomations(p *Planner, f crdt.Field, observed, stop model.Tuple, from int) (a automated, ok bool) {
+func undoAutomations(p *FieldPlanner, f crdt.Field, observed, stop model.Tuple, from int) (a automated, ok bool) {
 	locals := p.Locals(f)
 	if !p.HasHistory(locals) {
 		return a, false
@@ -58,21 +58,21 @@ func undoAutomations(p *Planner, f crdt.Field, observed, stop model.Tuple, from 
 }
 
 // withFields returns a copy of the record in which some fields have other values.
-func withFields(p *Planner, fields model.Tuple) *connectors.Record {
+func withFields(p *FieldPlanner, fields model.Tuple) *connectors.Record {
 	rec := *p.Rec
 	rec.Fields = model.OverlayFields(rec.Fields, fields)
 	return &rec
 }
 
 // findAutomated returns the change that automations have made to f, if there is one.
-func findAutomated(p *Planner, f crdt.Field, observed model.Tuple) (a automated, ok bool) {
-	replaced := slices.Contains(p.replaced, f) || changedByEntryWrite(p, f)
+func findAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (a automated, ok bool) {
+	replaced := slices.Contains(p.pass.replaced, f) || changedByEntryWrite(p, f)
 	if !replaced && len(p.Rec.History) == 0 {
 		return a, false
 	}
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
 	stop, complete := sh.Observed.Tuple().Only(locals)
-	if p.Released || sh.Observed == "" || !complete {
+	if p.RestoreAccepted || sh.Observed == "" || !complete {
 		return a, false
 	}
 	if replaced {
@@ -93,7 +93,7 @@ func findAutomated(p *Planner, f crdt.Field, observed model.Tuple) (a automated,
 // changedByEntryWrite reports whether f is a status that changed in the moment between the agent's
 // adding a comment or file and its reading the record back. That is most likely a rule's change, also
 // if the system has no history or runs its rules under a person's name.
-func changedByEntryWrite(p *Planner, f crdt.Field) bool {
+func changedByEntryWrite(p *FieldPlanner, f crdt.Field) bool {
 	in, locals := p.LastWrite, p.Locals(f)
 	if !isPromptReadBack(p, in) || in.Kind != connectors.WriteAddEntry || !isStatus(p, f) || p.Shadow.Field(f).Debounce != nil {
 		return false
@@ -118,19 +118,19 @@ func changedByEntryWrite(p *Planner, f crdt.Field) bool {
 }
 
 // isPromptReadBack reports whether the write in, which may be nil, has succeeded only just now.
-func isPromptReadBack(p *Planner, in *Intent) bool {
+func isPromptReadBack(p *FieldPlanner, in *Intent) bool {
 	return in != nil && in.State == IntentDone && p.Now-in.CalledMillis <= maxWriteTime.Milliseconds()
 }
 
 // isStatus reports whether f is the field that says how far the work on a record is.
-func isStatus(p *Planner, f crdt.Field) bool {
+func isStatus(p *FieldPlanner, f crdt.Field) bool {
 	field := p.PactField(f)
 	return (field.Type == pact.TypeEnum || field.Type == pact.TypeText) && (f == "status" || f == "state" && field.Type == pact.TypeEnum || p.Sys.Binding.UsesTransitions(f))
 }
 
 // statusStep returns 0 if local is the status of a new record, 1 if it is the one that the pact lists
 // next, and otherwise -1.
-func statusStep(p *Planner, f crdt.Field, local model.Tuple) int {
+func statusStep(p *FieldPlanner, f crdt.Field, local model.Tuple) int {
 	field := p.PactField(f)
 	val, problem := p.Sys.Binding.Get(f, local)
 	if problem != nil || !isStatus(p, f) {
@@ -154,7 +154,7 @@ func statusStep(p *Planner, f crdt.Field, local model.Tuple) int {
 
 // captureAutomated captures a field that an automation has changed, and reports whether it did. It
 // leaves a change that is shared to the caller.
-func captureAutomated(p *Planner, f crdt.Field, observed model.Tuple) (captured bool) {
+func captureAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (captured bool) {
 	a, ok := findAutomated(p, f, observed)
 	if !ok {
 		return false
@@ -237,27 +237,27 @@ func (a Automation) Decide() AutomationAction {
 }
 
 // automationReason returns why a change by an automation is not shared, if it is not.
-func automationReason(p *Planner) shadow.Unshared {
+func automationReason(p *FieldPlanner) shadow.Unshared {
 	if sharesAutomations(p) {
 		return shadow.UnsharedReaction
 	}
 	return shadow.UnsharedAutomation
 }
 
-func sharesAutomations(p *Planner) bool {
+func sharesAutomations(p *FieldPlanner) bool {
 	return p.Sys.OnAutomation == "" || p.Sys.OnAutomation == model.AutomationShare
 }
 
 // inspectAutomated gathers the facts about a change of f from before to observed. For a reaction, it
-// sets p.backdated. want is the pact's version.
-func inspectAutomated(p *Planner, f crdt.Field, a automated, before, observed model.Tuple, want *Register) Automation {
+// sets p.pass.backdated. want is the pact's version.
+func inspectAutomated(p *FieldPlanner, f crdt.Field, a automated, before, observed model.Tuple, want *Register) Automation {
 	field, known := p.Pact.FieldForRegister(f)
 	facts := Automation{
 		Policy: p.Sys.OnAutomation, Receives: p.Sys.Binding.Receives(f), MayWrite: known && field.MayWrite(p.Config.Site),
 		Unsubscribe: prevails(p, f, observed), Refused: refusesWrite(p, f, a),
 	}
 	facts.OptIn = isRanked(p, f) && !facts.Unsubscribe
-	at := time.UnixMilli(systemNow(p))
+	at := time.UnixMilli(p.systemNow())
 	if a.newest >= 0 {
 		if at = p.Rec.History[a.newest].At; !FollowsOwnWrite(p.Rec, a.newest, maxReactionDelay) {
 			return facts
@@ -282,14 +282,14 @@ func inspectAutomated(p *Planner, f crdt.Field, a automated, before, observed mo
 	}
 	// The reaction is dated at its cause, so that it loses to an edit that a user made along with that.
 	caused := time.UnixMilli(c.millis + p.Self.AheadMillis).Add(p.ClockAhead - sameAction)
-	SetInMap(&p.backdated, f, at.Add(-min(max(at.Sub(caused), 0), maxReactionDelay)))
+	SetInMap(&p.pass.backdated, f, at.Add(-min(max(at.Sub(caused), 0), maxReactionDelay)))
 	return facts
 }
 
 // refusesWrite reports whether the change a of f was made in the agent's write of f, or directly follows it.
-func refusesWrite(p *Planner, f crdt.Field, a automated) bool {
+func refusesWrite(p *FieldPlanner, f crdt.Field, a automated) bool {
 	if a.newest < 0 {
-		return slices.Contains(p.replaced, f)
+		return slices.Contains(p.pass.replaced, f)
 	}
 	if c := p.Rec.History[a.newest]; c.Actor == OwnRule { // at any other time, it may be a person with the agent's account
 		return isWriting(p.LastWrite, f) && c.At.Sub(time.UnixMilli(p.Shadow.Field(f).WroteMillis)) <= time.Second
@@ -299,13 +299,13 @@ func refusesWrite(p *Planner, f crdt.Field, a automated) bool {
 
 // isChosenStatus reports whether local is a status other than that of a new record, or the value of
 // another enum that has been edited. want is the pact's version of f.
-func isChosenStatus(p *Planner, f crdt.Field, local model.Tuple, want *Register) bool {
+func isChosenStatus(p *FieldPlanner, f crdt.Field, local model.Tuple, want *Register) bool {
 	return p.PactField(f).Type == pact.TypeEnum && !want.Op.Base.Pred.IsZero() || isStatus(p, f) && statusStep(p, f, local) != 0
 }
 
 // statusDeadline returns the time, on the hub's clock, up to which a comment is not a response to the
 // status local, which f has in rec: until the status was set in this system, or as part of the same action.
-func statusDeadline(p *Planner, f crdt.Field, rec *connectors.Record, local model.Tuple) int64 {
+func statusDeadline(p *FieldPlanner, f crdt.Field, rec *connectors.Record, local model.Tuple) int64 {
 	sh, toHub := p.Shadow.Fields.Get(f), -p.ClockAhead.Milliseconds()-p.Self.AheadMillis
 	if sh.Observed.Equal(local) && !p.IsOwnAuthor(sh.Version.ID.Author) {
 		return max(sh.WroteMillis+toHub, sh.Version.Stamp.Millis()+sameAction.Milliseconds())
@@ -329,7 +329,7 @@ type cause struct {
 
 // findCause returns the agent's writes between two times on the system's clock. It finds none if a
 // person added an entry under the agent's account in that time.
-func findCause(p *Planner, from, to time.Time) (c cause) {
+func findCause(p *FieldPlanner, from, to time.Time) (c cause) {
 	within := func(e *connectors.Entry) bool {
 		return !e.At.Before(from) && !e.At.After(to.Add(MinClockCorrection))
 	}
@@ -388,7 +388,7 @@ func (r Replacement) ByRule() bool {
 
 // shareIfUnset sends a value that the system gave to a new copy, if the pact never had one for f. The
 // op is dated at the record's creation, so that any user's edit wins over it.
-func shareIfUnset(p *Planner, f crdt.Field, observed model.Tuple) {
+func shareIfUnset(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	want := desiredRegister(p, f)
 	if field, ok := p.Pact.FieldForRegister(f); !ok || !want.IsZero() || !sendsField(p, f) || !field.MayWrite(p.Config.Site) {
 		return
@@ -408,14 +408,14 @@ func shareIfUnset(p *Planner, f crdt.Field, observed model.Tuple) {
 
 // setBySystem reports whether a field that a create left out was then set by an automation, has a default
 // assignee, or is a generated column. Other defaults count as the system's form of an empty field.
-func setBySystem(p *Planner, f crdt.Field) bool {
+func setBySystem(p *FieldPlanner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	_, changed := lastChangeOf(p, f)
 	return ok && (changed || field.Type == pact.TypePerson || field.Column != nil && field.Column.Generate == "computed")
 }
 
 // storedValue returns the local values that a write of f left, before automations changed them.
-func storedValue(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) model.Tuple {
+func storedValue(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple) model.Tuple {
 	if len(p.Rec.History) == 0 {
 		return observed
 	}
@@ -432,7 +432,7 @@ func storedValue(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) m
 
 // replacedOnWrite reports whether the system stored another choice than the one that was
 // written. Texts, numbers and times are left out, because systems normalize them.
-func replacedOnWrite(p *Planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
+func replacedOnWrite(p *FieldPlanner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
 	field := p.PactField(f)
 	choice := len(field.Choices()) > 0 || field.Type == pact.TypePerson || field.Type == pact.TypeBool
 	return choice && valueIgnored(p, f, stored, model.Overlay(stored, w.Writes))
@@ -440,7 +440,7 @@ func replacedOnWrite(p *Planner, f crdt.Field, w FieldWrite, stored model.Tuple)
 
 // replacedByRule reports whether the other choice that the system stored for w is a rule's change. If
 // the binding reverts such changes, writing again would have the same result, so it is not one.
-func replacedByRule(p *Planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
+func replacedByRule(p *FieldPlanner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
 	if !replacedOnWrite(p, f, w, stored) || p.Sys.OnAutomation == model.AutomationRevert || isRanked(p, f) || statusOf(p, f) != "" {
 		return false
 	}

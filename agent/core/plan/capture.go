@@ -21,14 +21,14 @@ type Unsettled struct {
 
 // Capture compares a read with the shadow, and turns the local edits into ops. open is the record's open write, or
 // nil; its fields are skipped. replaced is the result of [DetectLateUpdates] and [Confirm] for the same read.
-func Capture(p *Planner, open *Intent, replaced []crdt.Field) Unsettled {
-	beginFields(p)
-	p.replaced, p.outsideMassEdit = replaced, isOutsideMassEdit(p)
+func Capture(p *FieldPlanner, open *Intent, replaced []crdt.Field) Unsettled {
+	p = newPass(p)
+	p.pass.replaced, p.pass.outsideMassEdit = replaced, isOutsideMassEdit(p)
 	captureFields(p, open)
-	return p.unsettled
+	return p.pass.unsettled
 }
 
-func captureFields(p *Planner, open *Intent) {
+func captureFields(p *FieldPlanner, open *Intent) {
 	holdOversizeSets(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		if !isWriting(open, f) && !IsHeldAsMissed(p, f) {
@@ -37,7 +37,7 @@ func captureFields(p *Planner, open *Intent) {
 	}
 }
 
-func (scalar) capture(p *Planner, f crdt.Field) {
+func (scalar) capture(p *FieldPlanner, f crdt.Field) {
 	// Most fields have the values of their shadow, and nothing hints at an edit that has been undone.
 	if locals := p.Locals(f); matchesShadow(p, f, locals) && !changedByUser(p, locals) {
 		closeHoldIfReverted(p, f)
@@ -55,20 +55,20 @@ func (scalar) capture(p *Planner, f crdt.Field) {
 }
 
 // matchesShadow reports whether f has the values of its shadow, and is neither debounced nor being reverted.
-func matchesShadow(p *Planner, f crdt.Field, locals []string) bool {
+func matchesShadow(p *FieldPlanner, f crdt.Field, locals []string) bool {
 	sh := p.Shadow.Field(f)
 	return sh.Debounce == nil && sh.Reverting == "" && sh.Observed.Matches(p.Rec.Fields, locals)
 }
 
 // beginCapture returns the local values of a field that may have changed. It reports false if the system did not
 // return them, or if they are an automation's change that is not shared, which it then handles.
-func beginCapture(p *Planner, f crdt.Field) (observed model.Tuple, ok bool) {
+func beginCapture(p *FieldPlanner, f crdt.Field) (observed model.Tuple, ok bool) {
 	observed, ok = p.Observed(f)
 	return observed, ok && !continueRevert(p, f, observed) && !captureAutomated(p, f, observed)
 }
 
 // captureValue compares the local values of a field with its shadow.
-func captureValue(p *Planner, f crdt.Field, observed model.Tuple) {
+func captureValue(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	if sh.Observed != "" && sh.Observed.Equal(observed) {
 		if sh.Debounce != nil || sh.Reverting != "" { // a user has set the field back
@@ -78,7 +78,7 @@ func captureValue(p *Planner, f crdt.Field, observed model.Tuple) {
 		return
 	}
 	if sh.Debounce == nil && atIntermediateStatus(p, f, observed) && !changedByUser(p, b.Locals(f)) { // a transition by the agent that took effect late
-		recordIntermediateStatus(p, f, observed, systemNow(p))
+		recordIntermediateStatus(p, f, observed, p.systemNow())
 		continueRevert(p, f, observed)
 		return
 	}
@@ -89,7 +89,7 @@ func captureValue(p *Planner, f crdt.Field, observed model.Tuple) {
 }
 
 // captureChange handles a field whose local values differ from its shadow.
-func captureChange(p *Planner, f crdt.Field, observed model.Tuple) {
+func captureChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if awaitsClearing(p, f) { // the repair came before the poll that reports the edit
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedDiscarded)
 		return
@@ -137,7 +137,7 @@ func captureChange(p *Planner, f crdt.Field, observed model.Tuple) {
 	case CaptureKeepPerson:
 		captureOwnPerson(p, f, observed)
 	case CaptureLateWrite:
-		recordReadBack(p, f, c.late.Fields.Get(f), observed, systemNow(p))
+		recordReadBack(p, f, c.late.Fields.Get(f), observed, p.systemNow())
 		removeLateField(p, c.late, f)
 	case CaptureHoldLateWrite:
 		holdLateValue(p, f, c.late)
@@ -253,12 +253,12 @@ type change struct {
 }
 
 // sendsField reports whether the local value of f may be sent.
-func sendsField(p *Planner, f crdt.Field) bool {
-	return p.Sys.Binding.Sends(f) && !slices.Contains(p.foreign, f)
+func sendsField(p *FieldPlanner, f crdt.Field) bool {
+	return p.Sys.Binding.Sends(f) && !slices.Contains(p.pass.foreign, f)
 }
 
 // inspectChange gathers the facts about a field whose local values differ from its shadow.
-func inspectChange(p *Planner, f crdt.Field, observed model.Tuple) (c change) {
+func inspectChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) (c change) {
 	sh := p.Shadow.Fields.Get(f)
 	c.val, c.problem = outgoingValue(p, f, observed)
 	c.Change = Change{Sends: sendsField(p, f), HasValue: sh.Observed != "", HasVersion: !sh.Version.ID.IsZero(), Unmappable: c.problem != nil}
@@ -288,7 +288,7 @@ func inspectChange(p *Planner, f crdt.Field, observed model.Tuple) (c change) {
 
 // checkAndEmitEdit calls emitEdit for an edit of the shadow's version. It holds the edit instead if
 // it cannot be merged into the pact's version, is part of a sync loop, or is stopped by the brake.
-func checkAndEmitEdit(p *Planner, f crdt.Field, observed model.Tuple, c *change) {
+func checkAndEmitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *change) {
 	sh, when := p.Shadow.Fields.Get(f), editTimeOf(p, f, observed)
 	val, problem := mergeLossyEdit(p, f, observed, c)
 	if problem != nil {
@@ -298,7 +298,7 @@ func checkAndEmitEdit(p *Planner, f crdt.Field, observed model.Tuple, c *change)
 	if detectLoop(p, f, observed, when) || applyOutgoingBrake(p, f) {
 		return
 	}
-	if at, ok := p.backdated[f]; ok {
+	if at, ok := p.pass.backdated[f]; ok {
 		when.At = at
 	}
 	reportSharedAccount(p, f)
@@ -319,7 +319,7 @@ type editBase struct {
 }
 
 // emitEdit emits a local edit with emitFieldOp, and stores the new version in the shadow.
-func emitEdit(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when EditTime) {
+func emitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when EditTime) {
 	// Clearing the field is no choice against a value that prevails, even if the user has seen that.
 	if KindOf(p.Pact, f).rank(val) == RankYields && isOverruled(p, f, editBase{version: base.version, inDoubt: base.inDoubt || val.IsNull()}) {
 		overrule(p, f, observed)
@@ -336,7 +336,7 @@ func emitEdit(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, b
 
 // finishEdit reports an emitted edit, closes the field's hold, and enqueues the record in the
 // agent's other systems.
-func finishEdit(p *Planner, f crdt.Field) {
+func finishEdit(p *FieldPlanner, f crdt.Field) {
 	notifyField(p, effect.NoticeEdit, f)
 	closeFieldHold(p, f)
 	p.Do(WakeOtherSystems)
@@ -344,7 +344,7 @@ func finishEdit(p *Planner, f crdt.Field) {
 
 // emitFieldOp validates a value and emits its op, without updating the shadow. It returns the version
 // that the shadow must have, or false if it opened a hold instead.
-func emitFieldOp(p *Planner, f crdt.Field, val value.Value, base editBase, when EditTime) (shadow.Version, bool) {
+func emitFieldOp(p *FieldPlanner, f crdt.Field, val value.Value, base editBase, when EditTime) (shadow.Version, bool) {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok || !field.MayWrite(p.Config.Site) {
 		holdNotWriter(p, f)
@@ -364,8 +364,7 @@ func emitFieldOp(p *Planner, f crdt.Field, val value.Value, base editBase, when 
 	if onto != nil {
 		version = p.VersionOf(&onto.Register)
 	}
-	op := alloc(&p.edits)
-	*op = Op{Key: p.KeyOf(p.Shadow.ID, f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
+	op := &Op{Key: p.KeyOf(p.Shadow.ID, f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
 	if field.Type == pact.TypePerson && val.IsNull() && hasUnmappedPerson(p, f, model.Pick(p.Rec.Fields, p.Locals(f))) {
 		op.Code = codeUnidentified
 	}
@@ -378,7 +377,7 @@ func emitFieldOp(p *Planner, f crdt.Field, val value.Value, base editBase, when 
 	if base.inDoubt {
 		op.Base.Pred, version = crdt.OpID{}, shadow.Version{}
 	}
-	emitted, ok := emit(p, op)
+	emitted, ok := p.Emit(op)
 	if !ok {
 		return emitted, false
 	}
@@ -391,13 +390,13 @@ func emitFieldOp(p *Planner, f crdt.Field, val value.Value, base editBase, when 
 }
 
 // emitEditOver is emitEdit for an edit that replaces the version in r without a conflict.
-func emitEditOver(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
+func emitEditOver(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
 	emitEdit(p, f, observed, val, editBase{version: p.VersionOf(&r.Register)}, when)
 }
 
 // outgoingValue returns the pact value to send for local values of f. It is null for a person whom
 // the binding cannot map, such as a group.
-func outgoingValue(p *Planner, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
+func outgoingValue(p *FieldPlanner, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	val, problem := p.Sys.Binding.Get(f, local)
 	if problem != nil && problem.UnknownPerson {
 		return value.Null(), nil
@@ -407,7 +406,7 @@ func outgoingValue(p *Planner, f crdt.Field, local model.Tuple) (value.Value, *m
 
 // editTimeOf returns when the observed values of f were set. Changes to other fields during the
 // debounce time do not make them newer.
-func editTimeOf(p *Planner, f crdt.Field, observed model.Tuple) EditTime {
+func editTimeOf(p *FieldPlanner, f crdt.Field, observed model.Tuple) EditTime {
 	rec, before := p.Rec, p.Shadow.Updated
 	if d := p.Shadow.Field(f).Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == observed.Digest() {
 		then := *rec

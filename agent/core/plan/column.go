@@ -14,7 +14,7 @@ import (
 
 // syncNewColumn is the initial sync of a field of a linked row with a primary key, as after a column was added. It
 // reports false if the rules for other records apply.
-func syncNewColumn(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, want *Register) (decided bool) {
+func syncNewColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, want *Register) (decided bool) {
 	field, known := p.Pact.Field(f)
 	if !known || !p.Pact.PrimaryKey || p.IsRebuilding() || val.IsNull() || isRanked(p, f) || p.Sys.Binding.UsesNumberOrURL(f) {
 		return false
@@ -48,7 +48,7 @@ func syncNewColumn(p *Planner, f crdt.Field, observed model.Tuple, val value.Val
 
 // followRename moves the shadow of f to the column that its rule now reads, so that a value which has changed
 // meanwhile is an edit. It reports false for an empty or default value, because the column may be a new one.
-func followRename(p *Planner, f crdt.Field) bool {
+func followRename(p *FieldPlanner, f crdt.Field) bool {
 	field, known := p.Pact.Field(f)
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
 	before := sh.Observed.Tuple()

@@ -23,8 +23,8 @@ type Difference struct {
 // Compare returns the mapped fields in which a read differs from the pact, and explains each by what [Capture] and
 // [Update] would do about it. open is the record's open write, or nil. Fields that the read lacks are left out. The
 // plan has only needs.
-func Compare(p *Planner, open *Intent) []Difference {
-	beginFields(p)
+func Compare(p *FieldPlanner, open *Intent) []Difference {
+	p = newPass(p)
 	var differing []Difference
 	for _, f := range p.Sys.Binding.Fields() {
 		if observed, complete := p.Observed(f); complete && !KindOf(p.Pact, f).agrees(p, f, observed) {
@@ -39,19 +39,21 @@ func Compare(p *Planner, open *Intent) []Difference {
 	if len(differing) == 0 {
 		return nil
 	}
+	firstSeq := p.NextSeq
 	captureFields(p, open)
 	for i := range differing { // capturing may have cleared the version in a shadow
-		p.suspects = append(p.suspects, differing[i].Field)
+		p.pass.suspects = append(p.pass.suspects, differing[i].Field)
 	}
 	p.EditShadow().SplitWrites = false
-	updateFields(p, nil)
+	planned := updateFields(p, nil)
 	for i := range differing {
-		differing[i] = explain(p, differing[i].Field, open)
+		f := differing[i].Field
+		differing[i] = explain(p, f, isWriting(open, f), planned.Has(f), hasOpSince(p, f, firstSeq))
 	}
 	return differing
 }
 
-func (scalar) agrees(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func (scalar) agrees(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	r := sourceRegister(p, f)
 	if r.IsZero() {
 		return isEmpty(observed) || convertsTo(p, f, observed, value.Null())
@@ -59,28 +61,36 @@ func (scalar) agrees(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	return mapsTo(p, f, observed, r)
 }
 
-// explain returns why f differs, once p has captured and updated the record.
-func explain(p *Planner, f crdt.Field, open *Intent) Difference {
+// hasOpSince reports whether the planner has emitted an op of f with the sequence number first or a later one.
+func hasOpSince(p *FieldPlanner, f crdt.Field, first crdt.Seq) bool {
+	return slices.ContainsFunc(p.actions, func(a Action) bool {
+		emit, ok := a.(Emit)
+		return ok && emit.Sealed.Op.Seq >= first && (emit.Key.Field == f || model.VisibleField(emit.Key.Field) == f)
+	})
+}
+
+// explain returns why f differs, once p has captured and updated the record. The flags state whether the open write sets f, whether
+// the update would write f, and whether the capture would send it.
+func explain(p *FieldPlanner, f crdt.Field, writing, planned, emitted bool) Difference {
 	b, sh, r := p.Sys.Binding, p.Shadow.Fields.Get(f), sourceRegister(p, f)
 	problem, version, versioned := r.Problem, compareVersion(r, sh.Version), KindOf(p.Pact, f).Versioned()
 	if !versioned {
 		_, problem = sumOf(p, f)
 	}
 	observed, _ := p.Observed(f)
-	emitted := slices.ContainsFunc(p.ops, func(op *Op) bool { return op.Key.Field == f || model.VisibleField(op.Key.Field) == f })
 	d := Difference{Field: f}
 	switch h, held := fieldHold(p, f); {
-	case isWriting(open, f), h.Code == model.CodeRefUnresolved && p.write.Has(f):
+	case writing, h.Code == model.CodeRefUnresolved && planned:
 		d.Reason = verified.Unwritten
 	case held:
 		d.Reason, d.Hold = verified.Held, h
-	case emitted, slices.Contains(p.unsettled.Debounced, f), version == VersionOlder:
+	case emitted, slices.Contains(p.pass.unsettled.Debounced, f), version == VersionOlder:
 		d.Reason = verified.Unsent
 	case awaitsKey(problem):
 		d.Reason = verified.KeyMissing
-	case version == VersionNewer && IsClosed(p):
+	case version == VersionNewer && IsClosed(p.Planner):
 		d.Reason = verified.OutOfScope
-	case p.write.Has(f), version == VersionNewer && b.Receives(f):
+	case planned, version == VersionNewer && b.Receives(f):
 		d.Reason = verified.Unwritten
 	case sh.Unshared == shadow.UnsharedDiscarded:
 		d.Reason = verified.Accepted
@@ -114,7 +124,7 @@ func explain(p *Planner, f crdt.Field, open *Intent) Difference {
 
 // passesNow reports whether the value of f has stayed behind, although the sync that wrote it now passes its changes on.
 // A repair must send that value. Writing the pact's older value would undo the edit in the other sync too.
-func passesNow(p *Planner, f crdt.Field) bool {
+func passesNow(p *FieldPlanner, f crdt.Field) bool {
 	return p.Shadow.Field(f).Unshared == shadow.UnsharedOneWay && sendsField(p, f) &&
 		slices.ContainsFunc(p.Origin.Links, func(l NeighborLink) bool { return l.Passes && l.Shadow != nil })
 }
@@ -129,7 +139,7 @@ func ruleOf(f crdt.Field) crdt.Field {
 
 // isKeptBySetting reports whether the present settings are the reason that the local value of f was not shared. Any other
 // value that the agent has kept to itself is compared like one that it took for synced.
-func isKeptBySetting(p *Planner, f crdt.Field) bool {
+func isKeptBySetting(p *FieldPlanner, f crdt.Field) bool {
 	field, known := p.Pact.FieldForRegister(f)
 	switch why := p.Shadow.Field(f).Unshared; {
 	case why == "":
@@ -144,7 +154,7 @@ func isKeptBySetting(p *Planner, f crdt.Field) bool {
 
 // isFilledInBySystem reports whether a rule of the system has given f a value where the pact has none, as a rule does
 // that chooses a default priority or assignee.
-func isFilledInBySystem(p *Planner, f crdt.Field, r *Register) bool {
+func isFilledInBySystem(p *FieldPlanner, f crdt.Field, r *Register) bool {
 	switch p.Shadow.Field(f).Unshared {
 	case shadow.UnsharedReaction:
 		wanted, readable := r.readable()
@@ -159,7 +169,7 @@ func isFilledInBySystem(p *Planner, f crdt.Field, r *Register) bool {
 // isStartedBySystem reports whether the pact has the status of a new record, which a rule of the system has replaced
 // with the next one. Systems come with such rules: ServiceNow puts an assigned incident in progress, and no Zendesk
 // ticket goes back to New. Writing the status again would change nothing. Any other value that a rule refuses is a difference.
-func isStartedBySystem(p *Planner, f crdt.Field, observed model.Tuple, r *Register) bool {
+func isStartedBySystem(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) bool {
 	wanted, readable := r.readable()
 	if !readable || p.Shadow.Field(f).Unshared != shadow.UnsharedReaction || statusStep(p, f, observed) < 0 {
 		return false
@@ -169,7 +179,7 @@ func isStartedBySystem(p *Planner, f crdt.Field, observed model.Tuple, r *Regist
 }
 
 // isRestorableEdit reports whether a user has edited f in a one-way copy, and [Distrust] would undo that edit.
-func isRestorableEdit(p *Planner, f crdt.Field, observed model.Tuple, r *Register) bool {
+func isRestorableEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) bool {
 	_, isElement := f.ElementOf()
 	why := p.Shadow.Field(f).Unshared
 	edited := why == shadow.UnsharedOneWay || isElement && why == shadow.UnsharedInitial // an added element has no earlier value
@@ -181,7 +191,7 @@ func isRestorableEdit(p *Planner, f crdt.Field, observed model.Tuple, r *Registe
 
 // isOneWayCopy reports whether the record receives f, and sends no field. A follower and the copy of a tracked issue
 // do not count, because their users are meant to edit them.
-func isOneWayCopy(p *Planner, f crdt.Field) bool {
+func isOneWayCopy(p *FieldPlanner, f crdt.Field) bool {
 	b := p.Sys.Binding
 	sendsEdits := func(f crdt.Field) bool { return b.Sends(f) && !b.UsesNumberOrURL(f) }
 	return b.Receives(f) && p.Sys.Role != model.RoleTracker && !p.Shadow.IsFollower() && !slices.ContainsFunc(b.Fields(), sendsEdits)
@@ -189,7 +199,7 @@ func isOneWayCopy(p *Planner, f crdt.Field) bool {
 
 // hasFirstDefault reports whether f still has the value that the system gave to a copy which was created without one. That is the
 // system's form of an empty field.
-func hasFirstDefault(p *Planner, f crdt.Field) bool {
+func hasFirstDefault(p *FieldPlanner, f crdt.Field) bool {
 	sh := p.Shadow.Fields.Get(f)
 	locals := p.Locals(f)
 	_, changed := LastChange(p.Rec.History, locals)
@@ -204,8 +214,8 @@ func hasFirstDefault(p *Planner, f crdt.Field) bool {
 // Distrust clears what the shadow claims about a field that has drifted or was edited in a one-way copy, so that
 // the next read sends the local value if outgoing is set. Otherwise that read writes the pact's value, and keeps the local
 // one for a restore.
-func Distrust(p *Planner, f crdt.Field, outgoing bool) {
-	beginFields(p)
+func Distrust(p *FieldPlanner, f crdt.Field, outgoing bool) {
+	p = newPass(p)
 	old := p.Shadow.Fields.Get(f)
 	if outgoing {
 		setShadow(p, f, shadow.Field{Version: old.Version})

@@ -10,8 +10,8 @@ import (
 
 // Confirm updates the shadow from the first read after the write in, a create or an update. replaced lists the
 // fields for which a rule of the system has stored another value than the written one.
-func Confirm(p *Planner, in *Intent) (replaced []crdt.Field) {
-	beginFields(p)
+func Confirm(p *FieldPlanner, in *Intent) (replaced []crdt.Field) {
+	p = newPass(p)
 	created := in.Kind == connectors.WriteCreate
 	for f := range in.Fields.All() {
 		KindOf(p.Pact, f).confirm(p, f, in)
@@ -20,10 +20,10 @@ func Confirm(p *Planner, in *Intent) (replaced []crdt.Field) {
 		confirmUnsetFields(p, in)
 		keepDefaultPeople(p)
 	}
-	return p.replaced
+	return p.pass.replaced
 }
 
-func (scalar) confirm(p *Planner, f crdt.Field, in *Intent) {
+func (scalar) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 	w, locals := in.Fields.Get(f), p.Locals(f)
 	observed, ok := model.TupleOf(p.Rec.Fields, locals)
 	if !ok {
@@ -36,7 +36,7 @@ func (scalar) confirm(p *Planner, f crdt.Field, in *Intent) {
 		facts.SameRevision = backfilledUntil(p) > 0 // no user edits the records of a backfill so quickly
 	}
 	action := facts.Decide()
-	at := systemNow(p)
+	at := p.systemNow()
 	if facts.SameRevision { // ClockAhead is an estimate, which may put now before the write itself
 		at = max(at, model.Millis(p.Rec.Updated))
 	}
@@ -186,7 +186,7 @@ func (r ReadBack) looksUnwritten() bool { return !r.Done && r.Unchanged && r.Mat
 
 // inspectReadBack gathers the facts about a field that a write set to want, and that has the values
 // observed now.
-func inspectReadBack(p *Planner, f crdt.Field, in *Intent, trace *WriteTrace, observed, want model.Tuple) ReadBack {
+func inspectReadBack(p *FieldPlanner, f crdt.Field, in *Intent, trace *WriteTrace, observed, want model.Tuple) ReadBack {
 	w, sh, create := in.Fields.Get(f), p.Shadow.Field(f), in.Kind == connectors.WriteCreate
 	done := create || in.State == IntentDone
 	r := ReadBack{
@@ -224,19 +224,19 @@ func writtenValues(w FieldWrite, observed model.Tuple) model.Tuple {
 }
 
 // hasWrittenRevision reports whether the record has the revision that a write returned.
-func hasWrittenRevision(p *Planner, in *Intent) bool {
+func hasWrittenRevision(p *FieldPlanner, in *Intent) bool {
 	return in.Receipt.Revision != "" && in.Receipt.Revision == p.Rec.Revision
 }
 
 // recordReadBack stores observed in the shadow as the local form of the written version.
-func recordReadBack(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple, atMillis int64) {
+func recordReadBack(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple, atMillis int64) {
 	if atIntermediateStatus(p, f, w.Writes) {
 		recordIntermediateStatus(p, f, observed, atMillis)
 		return
 	}
 	stored := storedValue(p, f, w, observed) // Capture finds the changes of automations
 	if replacedByRule(p, f, w, stored) {
-		stored, p.replaced = model.Overlay(stored, w.Writes), append(p.replaced, f)
+		stored, p.pass.replaced = model.Overlay(stored, w.Writes), append(p.pass.replaced, f)
 	} else if replacedOnWrite(p, f, w, stored) {
 		holdReplaced(p, f, w, observed)
 		return
@@ -252,7 +252,7 @@ func recordReadBack(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple
 
 // overwroteFinerStatus reports whether w has overwritten a user's status that stands for the written version too, as
 // On Hold may for in progress. Sending that edit would not bring it back.
-func overwroteFinerStatus(p *Planner, f crdt.Field, w FieldWrite, trace *WriteTrace) bool {
+func overwroteFinerStatus(p *FieldPlanner, f crdt.Field, w FieldWrite, trace *WriteTrace) bool {
 	if trace.Overwritten == nil || trace.Automated || !isStatus(p, f) || atIntermediateStatus(p, f, w.Writes) {
 		return false
 	}
@@ -262,7 +262,7 @@ func overwroteFinerStatus(p *Planner, f crdt.Field, w FieldWrite, trace *WriteTr
 
 // captureOverwritten emits the user's edit that the agent's write overwrote, if there is one, based
 // on the version that the user saw.
-func captureOverwritten(p *Planner, f crdt.Field, trace WriteTrace) {
+func captureOverwritten(p *FieldPlanner, f crdt.Field, trace WriteTrace) {
 	if trace.Overwritten == nil {
 		return
 	}
@@ -291,7 +291,7 @@ func captureOverwritten(p *Planner, f crdt.Field, trace WriteTrace) {
 }
 
 // captureAmbiguousEdit emits an edit whose base version is uncertain.
-func captureAmbiguousEdit(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
+func captureAmbiguousEdit(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple) {
 	val, problem := outgoingValue(p, f, observed)
 	if problem != nil || !sendsField(p, f) {
 		return // Capture holds it
@@ -310,8 +310,8 @@ func captureAmbiguousEdit(p *Planner, f crdt.Field, w FieldWrite, observed model
 // confirmUnexplained handles a read-back that differs from the written value, without evidence of
 // whether normalization or a user caused that. Capture treats it as an edit of the written version.
 // The pair of values is stored, so that its next occurrence counts as an echo.
-func confirmUnexplained(p *Planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) {
-	recordReadBack(p, f, w, want, systemNow(p))
+func confirmUnexplained(p *FieldPlanner, f crdt.Field, w FieldWrite, observed, want model.Tuple) {
+	recordReadBack(p, f, w, want, p.systemNow())
 	sh := editField(p, f)
 	sh.EchoWritten, sh.EchoObserved = want.Digest(), observed.Digest()
 }
@@ -319,7 +319,7 @@ func confirmUnexplained(p *Planner, f crdt.Field, w FieldWrite, observed, want m
 // keepEchoPair returns next, the shadow of an edit. If the edit is the read-back that
 // confirmUnexplained recorded, next keeps that pair of written and observed values. That applies
 // only to free text, because a user may well pick the same enum value twice.
-func keepEchoPair(p *Planner, f crdt.Field, next shadow.Field) shadow.Field {
+func keepEchoPair(p *FieldPlanner, f crdt.Field, next shadow.Field) shadow.Field {
 	was := p.Shadow.Fields.Get(f)
 	if was.EchoObserved != "" && was.EchoObserved == next.Observed.Tuple().Digest() && isFreeText(p, f) {
 		next.EchoWritten, next.EchoObserved = was.EchoWritten, was.EchoObserved
@@ -328,8 +328,8 @@ func keepEchoPair(p *Planner, f crdt.Field, next shadow.Field) shadow.Field {
 }
 
 // ConfirmMayEmit reports whether confirming a create or an update of fields may emit local values.
-func ConfirmMayEmit(p *Planner, in *Intent) bool {
-	beginFields(p)
+func ConfirmMayEmit(p *FieldPlanner, in *Intent) bool {
+	p = newPass(p)
 	for f, w := range in.Fields.All() {
 		locals := p.Locals(f)
 		observed, ok := model.TupleOf(p.Rec.Fields, locals)

@@ -42,8 +42,8 @@ func NewestWins(f *pact.Field) bool {
 }
 
 // ResolveConflicts applies the pact's policies to the open conflicts that this agent's edits have lost.
-func ResolveConflicts(p *Planner) {
-	beginFields(p)
+func ResolveConflicts(p *FieldPlanner) {
+	p = newPass(p)
 	lost := p.Lost
 	for i := range lost {
 		applyConflictPolicy(p, &lost[i])
@@ -60,7 +60,7 @@ func ResolveConflicts(p *Planner) {
 }
 
 // applyConflictPolicy applies a field's policy to one conflict that this agent's edit lost.
-func applyConflictPolicy(p *Planner, c *Conflict) {
+func applyConflictPolicy(p *FieldPlanner, c *Conflict) {
 	f := c.Loser.Key.Field
 	if c.Winner.Field != f || !c.Restorable {
 		return // lost to a delete
@@ -93,7 +93,7 @@ func applyConflictPolicy(p *Planner, c *Conflict) {
 }
 
 // defendEdit applies the policy prefer, ask or merge to a defended edit that has lost to cur.
-func defendEdit(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) {
+func defendEdit(p *FieldPlanner, c *Conflict, defended *DefendedEdit, cur *Register) {
 	field, ok := p.Pact.Field(c.Loser.Key.Field)
 	if !ok {
 		return
@@ -113,7 +113,7 @@ func defendEdit(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 
 // resolveKeptPerson closes the conflict of a person field that the winner has not overwritten, so that
 // nothing was lost. An assignment wins over an unassignment that had not seen it.
-func resolveKeptPerson(p *Planner, c *Conflict, defended *DefendedEdit, mine, theirs value.Value) {
+func resolveKeptPerson(p *FieldPlanner, c *Conflict, defended *DefendedEdit, mine, theirs value.Value) {
 	f := c.Loser.Key.Field
 	local, problem := p.Sys.Binding.Get(f, p.Shadow.Field(f).Observed.Tuple())
 	if theirs.IsNull() && problem == nil && local.Equal(mine) {
@@ -125,7 +125,7 @@ func resolveKeptPerson(p *Planner, c *Conflict, defended *DefendedEdit, mine, th
 
 // holdConflict holds a field whose local edit lost, so that it is not overwritten until the
 // conflict is resolved.
-func holdConflict(p *Planner, c *Conflict, code, message string) {
+func holdConflict(p *FieldPlanner, c *Conflict, code, message string) {
 	openFieldHold(p, conflictHold(c, code, message))
 }
 
@@ -138,9 +138,9 @@ func conflictHold(c *Conflict, code, message string) model.Hold {
 
 // emitPreferred emits the preferred site's edit again with a stamp above the winner's. Unless seen
 // covers the winner, the hub keeps the winner in a conflict record.
-func emitPreferred(p *Planner, c *Conflict, mine value.Value, seen crdt.Position) {
+func emitPreferred(p *FieldPlanner, c *Conflict, mine value.Value, seen crdt.Position) {
 	f := c.Loser.Key.Field
-	op, ok := emit(p, &Op{
+	op, ok := p.Emit(&Op{
 		Key: c.Loser.Key, Value: mine, When: EditTime{Class: crdt.EvidenceCommit}, Code: reasonPreferred,
 		Base: crdt.Base{Pred: c.Loser.ID(), Origin: seen}, Above: max(desiredRegister(p, f).Op.Stamp, c.Loser.Stamp),
 	})
@@ -155,7 +155,7 @@ func emitPreferred(p *Planner, c *Conflict, mine value.Value, seen crdt.Position
 
 // mergeEdits does a three-way merge of the losing value and the one in cur. It holds the field if
 // their common ancestor is unknown or the changes overlap.
-func mergeEdits(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) {
+func mergeEdits(p *FieldPlanner, c *Conflict, defended *DefendedEdit, cur *Register) {
 	field, _ := p.Pact.Field(c.Loser.Key.Field)
 	noun := "text"
 	if field.Type.HasParts() {
@@ -190,7 +190,7 @@ func mergeEdits(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 		holdConflict(p, c, model.CodeConflictMerge, "the sync does not allow the merged "+noun+": "+err.Error())
 		return
 	}
-	op, ok := emit(p, &Op{
+	op, ok := p.Emit(&Op{
 		Key: c.Loser.Key, Value: val, When: EditTime{Class: crdt.EvidenceCommit}, Code: reasonMerged,
 		Base: crdt.Base{Pred: c.Loser.ID(), Origin: cur.Origin}, Above: max(cur.Op.Stamp, c.Loser.Stamp),
 	})
@@ -203,8 +203,8 @@ func mergeEdits(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 }
 
 // KeepWinner closes a conflict in favor of the current version, at an operator's request.
-func KeepWinner(p *Planner, c crdt.Conflict) {
-	beginFields(p)
+func KeepWinner(p *FieldPlanner, c crdt.Conflict) {
+	p = newPass(p)
 	restateWinner(p, &Conflict{Conflict: c}, defendedEdit(p, c.Loser.Key.Field))
 	p.Requeue()
 }
@@ -212,14 +212,14 @@ func KeepWinner(p *Planner, c crdt.Conflict) {
 // restateWinner closes a conflict whose loser equals the winner or was given up. It emits the
 // current value again, based on both versions. The op has the lowest possible stamp, so that it
 // never wins over a real edit.
-func restateWinner(p *Planner, c *Conflict, defended *DefendedEdit) {
+func restateWinner(p *FieldPlanner, c *Conflict, defended *DefendedEdit) {
 	f := c.Loser.Key.Field
 	cur := desiredRegister(p, f)
 	val, ok := cur.readable()
 	if !ok || cur.Origin.IsZero() {
 		return
 	}
-	op, ok := emit(p, &Op{
+	op, ok := p.Emit(&Op{
 		Key: c.Loser.Key, Value: val, When: EditTime{At: time.UnixMilli(0), Class: crdt.EvidenceCommit}, Code: reasonSame,
 		Base: crdt.Base{Pred: c.Loser.ID(), Origin: cur.Origin}, Above: cur.Op.Stamp,
 	})
@@ -239,7 +239,7 @@ func restateWinner(p *Planner, c *Conflict, defended *DefendedEdit) {
 }
 
 // finishConflict stores the field's new defended edit and closes its conflict hold.
-func finishConflict(p *Planner, f crdt.Field, next *DefendedEdit) {
+func finishConflict(p *FieldPlanner, f crdt.Field, next *DefendedEdit) {
 	if h, _ := fieldHold(p, f); h.IsConflict() {
 		closeFieldHold(p, f)
 	}
@@ -249,12 +249,12 @@ func finishConflict(p *Planner, f crdt.Field, next *DefendedEdit) {
 
 // Concede gives up loser, the local edit behind the conflict hold of f. The current version is accepted and the
 // conflict closes at every site. If that version is still in flight, Concede plans nothing and reports busy.
-func Concede(p *Planner, f crdt.Field, loser crdt.OpID) (busy bool) {
-	beginFields(p)
+func Concede(p *FieldPlanner, f crdt.Field, loser crdt.OpID) (busy bool) {
+	p = newPass(p)
 	return concede(p, f, loser)
 }
 
-func concede(p *Planner, f crdt.Field, loser crdt.OpID) (busy bool) {
+func concede(p *FieldPlanner, f crdt.Field, loser crdt.OpID) (busy bool) {
 	switch c := conflictLostBy(p, f, loser); {
 	case c == nil || c.State != crdt.ConflictOpen:
 		setDefendedEdit(p, f, nil)
@@ -269,14 +269,14 @@ func concede(p *Planner, f crdt.Field, loser crdt.OpID) (busy bool) {
 }
 
 // closeIfAgreed closes the conflict of a field in which a user has entered the winning value.
-func closeIfAgreed(p *Planner, f crdt.Field) {
+func closeIfAgreed(p *FieldPlanner, f crdt.Field) {
 	if h, _ := fieldHold(p, f); h.IsConflict() && concede(p, f, h.Version) {
 		setDefendedEdit(p, f, nil)
 	}
 }
 
 // conflictLostBy returns the conflict of f that op lost, or nil.
-func conflictLostBy(p *Planner, f crdt.Field, op crdt.OpID) *Conflict {
+func conflictLostBy(p *FieldPlanner, f crdt.Field, op crdt.OpID) *Conflict {
 	all := conflictsOf(p, f)
 	if i := slices.IndexFunc(all, func(c Conflict) bool { return c.Loser.ID() == op }); i >= 0 {
 		return &all[i]
@@ -290,7 +290,7 @@ func conflictLostBy(p *Planner, f crdt.Field, op crdt.OpID) *Conflict {
 // isConcurrentCreate reports whether System.OnInitialSync, not time, decides between a local op and
 // a remote version. That requires that neither has a base and both predate the local link, so that
 // neither author can have seen the other.
-func isConcurrentCreate(p *Planner, mine, theirs *crdt.Op) bool {
+func isConcurrentCreate(p *FieldPlanner, mine, theirs *crdt.Op) bool {
 	if len(p.Pact.Key) == 0 || p.Sys.OnInitialSync == "" || p.Sys.OnInitialSync == model.InitialSyncNewest || mine.Key.Field.IsPart() ||
 		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || p.Shadow.Field(mine.Key.Field).Version.ID != mine.ID() {
 		return false
@@ -300,7 +300,7 @@ func isConcurrentCreate(p *Planner, mine, theirs *crdt.Op) bool {
 }
 
 // resolveConcurrentCreate applies System.OnInitialSync to the conflict of a concurrent create.
-func resolveConcurrentCreate(p *Planner, c *Conflict, mine, theirs value.Value) {
+func resolveConcurrentCreate(p *FieldPlanner, c *Conflict, mine, theirs value.Value) {
 	switch p.Sys.OnInitialSync {
 	case model.InitialSyncLocal:
 		keepReplaced(p, c.Loser.Key.Field, theirs)
@@ -319,7 +319,7 @@ func resolveConcurrentCreate(p *Planner, c *Conflict, mine, theirs value.Value) 
 // undecidedEdit returns the local edit for which a write of the version r must wait, or nil. If the
 // field's conflict policy may still make that edit win (see DefendedEdit), the wait lasts until the
 // feed has delivered the outcome.
-func undecidedEdit(p *Planner, f crdt.Field, r *Register) *outbox.Entry {
+func undecidedEdit(p *FieldPlanner, f crdt.Field, r *Register) *outbox.Entry {
 	if len(pendingOps(p)) == 0 || pactPrevails(p, r) { // no edit that has not seen such a value can win
 		return nil
 	}
@@ -336,7 +336,7 @@ func undecidedEdit(p *Planner, f crdt.Field, r *Register) *outbox.Entry {
 
 // editAtRisk returns the local op that writing r would overwrite, or zero. That is the field's
 // defended edit, or else the shadow's version if it is in the outbox and r is not based on it.
-func editAtRisk(p *Planner, f crdt.Field, r *Register) (edit crdt.OpID, defended bool) {
+func editAtRisk(p *FieldPlanner, f crdt.Field, r *Register) (edit crdt.OpID, defended bool) {
 	if field, ok := p.Pact.Field(f); ok && !NewestWins(field) {
 		if op := defendedEdit(p, f).Op; op != r.Op.ID() {
 			return op, true
@@ -356,7 +356,7 @@ func editAtRisk(p *Planner, f crdt.Field, r *Register) (edit crdt.OpID, defended
 }
 
 // pendingEntry returns the outbox's entry of an op of the record, or nil.
-func pendingEntry(p *Planner, op crdt.OpID) *outbox.Entry {
+func pendingEntry(p *FieldPlanner, op crdt.OpID) *outbox.Entry {
 	for _, e := range pendingOps(p) {
 		if e.Op.ID() == op {
 			return e

@@ -25,10 +25,10 @@ func (consent) rank(v value.Value) Rank {
 }
 
 // capture also looks at the history of an unchanged field, which may hide an unsubscribe.
-func (consent) capture(p *Planner, f crdt.Field) {
+func (consent) capture(p *FieldPlanner, f crdt.Field) {
 	if isUnevenUnsubscribe(p, f) {
 		observed, _ := p.Observed(f)
-		SetInMap(&p.unsettled.Reverts, f, observed)
+		SetInMap(&p.pass.unsettled.Reverts, f, observed)
 	}
 	if len(p.Rec.History) == 0 && matchesShadow(p, f, p.Locals(f)) {
 		closeHoldIfReverted(p, f)
@@ -42,7 +42,7 @@ func (consent) capture(p *Planner, f crdt.Field) {
 
 // isUnevenUnsubscribe reports whether f has an unsubscribe that some of the rows behind the record lack; see
 // connectors.Record.Uneven.
-func isUnevenUnsubscribe(p *Planner, f crdt.Field) bool {
+func isUnevenUnsubscribe(p *FieldPlanner, f crdt.Field) bool {
 	if !slices.ContainsFunc(p.Rec.Uneven, func(name string) bool { return slices.Contains(p.Locals(f), name) }) {
 		return false
 	}
@@ -51,7 +51,7 @@ func isUnevenUnsubscribe(p *Planner, f crdt.Field) bool {
 }
 
 // discardLocal keeps a user's unsubscribe, which may be newer than the restore.
-func (c consent) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
+func (c consent) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if !isUnsentUnsubscribe(p, f, observed) || writtenByAgent(p, f) {
 		c.scalar.discardLocal(p, f, observed)
 	}
@@ -59,7 +59,7 @@ func (c consent) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
 
 // isOverruled reports whether the pact has a value that prevails over an edit on base. An edit replaces such a value
 // only if the system certainly showed it before.
-func isOverruled(p *Planner, f crdt.Field, base editBase) bool {
+func isOverruled(p *FieldPlanner, f crdt.Field, base editBase) bool {
 	if !isRanked(p, f) || !pactPrevails(p, desiredRegister(p, f)) {
 		return false
 	}
@@ -70,7 +70,7 @@ func isOverruled(p *Planner, f crdt.Field, base editBase) bool {
 }
 
 // overrule discards a local edit of a consent, so that Update writes the unsubscribe over it.
-func overrule(p *Planner, f crdt.Field, observed model.Tuple) {
+func overrule(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	p.Note(f, journal.Overruled, p.Shadow.Field(f).Version.ID, codeUnsubscribed)
 	setSynced(p, f, observed, shadow.Version{})
 	closeFieldHold(p, f)
@@ -78,7 +78,7 @@ func overrule(p *Planner, f crdt.Field, observed model.Tuple) {
 
 // captureHiddenUnsubscribe emits an unsubscribe that only the history shows, because the field was
 // changed again before this read. The caller then captures that change as an edit which has seen it.
-func captureHiddenUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) {
+func captureHiddenUnsubscribe(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	if !b.Sends(f) || sh.Observed == "" {
 		return
@@ -115,13 +115,13 @@ func captureHiddenUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) {
 }
 
 // isUnsentUnsubscribe reports whether the observed values are an unsubscribe that the shadow lacks.
-func isUnsentUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func isUnsentUnsubscribe(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	return prevails(p, f, observed) && p.Sys.Binding.Sends(f) && !p.Shadow.Field(f).Observed.Equal(observed)
 }
 
 // emitSkippedUnsubscribe emits a local unsubscribe whose hold an operator has skipped, and reports
 // whether there was one. Giving it up would subscribe the person again.
-func emitSkippedUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func emitSkippedUnsubscribe(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	if !isUnsentUnsubscribe(p, f, observed) || !isFieldSkipped(p, f) {
 		return false
 	}
@@ -132,8 +132,8 @@ func emitSkippedUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) bool
 // CaptureUnsubscribes is [Capture] for only the unsubscribes of a record that is leaving the scope, as
 // it does if the binding matches subscribers. It reports whether one is still unsent, because it is
 // held or debounced.
-func CaptureUnsubscribes(p *Planner) (unsent bool) {
-	beginFields(p)
+func CaptureUnsubscribes(p *FieldPlanner) (unsent bool) {
+	p = newPass(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		observed, complete := p.Observed(f)
 		if !complete || !isUnsentUnsubscribe(p, f, observed) {

@@ -12,75 +12,25 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// Context holds a freshly read record with its shadow, binding and pact, and what each stage has found out for the next.
-// It lives for one step.
+// Context names the record that the rules work on: its system and pact, what a read has returned, and its shadow. It lives for
+// one step.
 type Context struct {
+	// System is the name of the record's system.
 	System string
-	// Sys is the system as it applies to the record; see [ExpandSets].
-	Sys    model.System
-	Pact   *pact.Pact
-	Rec    *connectors.Record // nil unless the record was read
-	Shadow *shadow.Record     // nil while the record is unlinked
+	// Sys is the system's configuration, with the binding adapted to this record; see [ExpandSets].
+	Sys model.System
+	// Pact is the part of the sync's pact that describes the system's record type.
+	Pact *pact.Pact
+	// Rec is the local record as the system has returned it. After a failed call it has only a key, and it is nil if no call was made.
+	Rec *connectors.Record
+	// Shadow is what the record contained at its last read. It is nil while the record has no link.
+	Shadow *shadow.Record
 	ReadInfo
+	// Origin describes the parts of the record that other syncs have written.
 	Origin Origin
-	// FollowsParent means that the record is in scope because its parent is shared, like the story of a labeled epic. It is
+	// FollowsParent is true if the record is in scope because its parent is shared, like the story of a labeled epic. It is
 	// never set for a restricted record; see model.System.ChildrenFollow.
 	FollowsParent bool
-
-	// The results of Identify.
-	Existing  bool // the unlinked record was in its system before that was bound
-	Inherited bool // the record has taken over the link of a missing one with its natural key
-	Recreated bool // it is another record than that one
-	Revived   bool // it undeletes the shared record
-	LinkDue   LinkDue
-
-	// The results of Confirm.
-	Mode      Mode
-	Released  bool // an operator accepted the record's state after a restore from backup as an edit
-	Reentered bool // the record was out of scope until this read
-	// OwnAccount lists the fields that were edited under the agent's account, but not by the agent; see [Attribute].
-	OwnAccount []crdt.Field
-	LastWrite  *Intent      // the write whose outcome this read shows, or nil
-	Replaced   []crdt.Field // see [Confirm]
-	// EntryFailed means that the last write was of an entry, and had no effect.
-	EntryFailed bool
-	// Before has the fields that the link register depends on, as its last checkpoint knew them. Checkpointed means that this read has published one
-	// already, and NeedsCheckpoint that it must publish one even if no field changes.
-	Before                        []FieldState
-	Checkpointed, NeedsCheckpoint bool
-
-	// The results of Capture and Resolve.
-	Unsettled  Unsettled
-	Duplicates []shadow.EntryLink // entries that a late write added a second time
-	Writable   bool               // the record is live and has no open write
-}
-
-// Mode is what the later stages do with a read.
-type Mode uint8
-
-// The values of Mode.
-const (
-	Ignored Mode = iota // nothing
-	Synced              // edits are captured, and the pact's values are written
-	Deleted             // the deletion is captured
-	Paused              // only withdrawals are, because the record is restricted or no longer shared
-)
-
-// LinkDue states whether the link of a record is still to be published.
-type LinkDue uint8
-
-// The values of LinkDue.
-const (
-	LinkNotDue LinkDue = iota
-	PlainLinkDue
-	CheckpointDue // with a first checkpoint, if the read confirms the record's create
-)
-
-// FieldState is the part of a field's shadow that a checkpoint describes.
-type FieldState struct {
-	Field    crdt.Field
-	Observed shadow.Values
-	Version  crdt.OpID
 }
 
 // ReadInfo describes the read that returned a record.

@@ -20,7 +20,7 @@ import (
 
 // explainValue returns why observed does not convert to the value in r. The shadow claims that it does, so this tests
 // the values.
-func explainValue(p *Planner, f crdt.Field, observed model.Tuple, r *Register) verified.Reason {
+func explainValue(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) verified.Reason {
 	val, ok := r.readable()
 	if !ok {
 		return verified.Drifted
@@ -56,14 +56,14 @@ func explainValue(p *Planner, f crdt.Field, observed model.Tuple, r *Register) v
 }
 
 // isColumn reports whether f carries the values of a database to a table.
-func isColumn(p *Planner, f crdt.Field) bool {
+func isColumn(p *FieldPlanner, f crdt.Field) bool {
 	field := p.PactField(f)
 	return p.Sys.Capabilities.Table && (field.Exact || slices.ContainsFunc(field.Parts, func(part pact.Field) bool { return part.Exact }))
 }
 
 // isShortened reports whether observed is the text full as far as it fits into the system. A user may have edited it
 // since, which moves the cut, or have written below its mark.
-func isShortened(p *Planner, f crdt.Field, full value.Value, observed model.Tuple) bool {
+func isShortened(p *FieldPlanner, f crdt.Field, full value.Value, observed model.Tuple) bool {
 	truncater, ok := truncaterOf(p)
 	if !ok {
 		return false
@@ -79,7 +79,7 @@ func isShortened(p *Planner, f crdt.Field, full value.Value, observed model.Tupl
 
 // explainWrite returns Converted if observed is the given writes in the system's form, Unsupported if the system cannot
 // store them exactly, and otherwise Drifted.
-func explainWrite(p *Planner, f crdt.Field, observed, writes model.Tuple) verified.Reason {
+func explainWrite(p *FieldPlanner, f crdt.Field, observed, writes model.Tuple) verified.Reason {
 	want, _ := model.Overlay(observed, writes).Only(p.Locals(f))
 	stored, unreadable := p.Sys.Binding.Get(f, observed)
 	written, problem := p.Sys.Binding.Get(f, want)
@@ -100,7 +100,7 @@ func explainWrite(p *Planner, f crdt.Field, observed, writes model.Tuple) verifi
 
 // matches reports whether stored counts as equal to written. In plain text, punctuation is content, unless the text has
 // no letters, as a phone number.
-func matches(p *Planner, f crdt.Field, written, stored value.Value) bool {
+func matches(p *FieldPlanner, f crdt.Field, written, stored value.Value) bool {
 	if isColumn(p, f) {
 		return isSameDatum(written, stored)
 	}

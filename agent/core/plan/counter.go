@@ -50,11 +50,11 @@ func SumCounter(parts []*Register) (c CounterSum, problem *model.Problem) {
 	return c, problem
 }
 
-func sumOf(p *Planner, f crdt.Field) (CounterSum, *model.Problem) {
+func sumOf(p *FieldPlanner, f crdt.Field) (CounterSum, *model.Problem) {
 	return SumCounter(counterParts(p, f))
 }
 
-func (c counter) capture(p *Planner, f crdt.Field) {
+func (c counter) capture(p *FieldPlanner, f crdt.Field) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	observed, ok := p.Observed(f)
 	if !ok {
@@ -106,23 +106,23 @@ func (c counter) capture(p *Planner, f crdt.Field) {
 
 // isCounterStale reports whether the store was lost or restored since f was captured, and the
 // record may have changed.
-func isCounterStale(p *Planner, f crdt.Field) bool {
+func isCounterStale(p *FieldPlanner, f crdt.Field) bool {
 	return p.Shadow.Generation < p.Self.Generation && !(p.Shadow.Fields.Has(f) && hasShadowRevision(p))
 }
 
 // numberOf converts the local values of a counter. It returns 0 if they are empty or invalid.
-func numberOf(p *Planner, f crdt.Field, local model.Tuple) int64 {
+func numberOf(p *FieldPlanner, f crdt.Field, local model.Tuple) int64 {
 	val, _ := p.Sys.Binding.Get(f, local)
 	return val.AsInt()
 }
 
 // numberInHistory is numberOf for a value in the history of a counter's local field.
-func numberInHistory(p *Planner, f crdt.Field, v value.Value) int64 {
+func numberInHistory(p *FieldPlanner, f crdt.Field, v value.Value) int64 {
 	return numberOf(p, f, model.Tuple{{Name: p.Locals(f)[0], Value: v}})
 }
 
 // counterHistory returns the changes of a counter since it was last captured.
-func counterHistory(p *Planner, f crdt.Field) CounterHistory {
+func counterHistory(p *FieldPlanner, f crdt.Field) CounterHistory {
 	locals, mark := p.Locals(f), p.Shadow.HistoryID
 	if p.LastWrite.Updates(f) {
 		mark = p.LastWrite.Mark // the reads while the write was open have skipped f
@@ -138,7 +138,7 @@ func counterHistory(p *Planner, f crdt.Field) CounterHistory {
 }
 
 // emitCounterDelta adds delta to this agent's share, unless it is part of a sync loop or the brake stops it.
-func emitCounterDelta(p *Planner, f crdt.Field, observed model.Tuple, delta int64) {
+func emitCounterDelta(p *FieldPlanner, f crdt.Field, observed model.Tuple, delta int64) {
 	if p.Sys.Capabilities.Table && stopIfRowLoops(p, f, observed) || applyOutgoingBrake(p, f) {
 		return
 	}
@@ -156,7 +156,7 @@ func emitCounterDelta(p *Planner, f crdt.Field, observed model.Tuple, delta int6
 
 // emitCounterRegister emits one register of a counter and records the observed number as accounted
 // for.
-func emitCounterRegister(p *Planner, f, register crdt.Field, val value.Value, observed model.Tuple, base *Register) {
+func emitCounterRegister(p *FieldPlanner, f, register crdt.Field, val value.Value, observed model.Tuple, base *Register) {
 	if field, ok := p.Pact.Field(f); !ok || !field.MayWrite(p.Config.Site) {
 		holdNotWriter(p, f)
 		return
@@ -174,7 +174,7 @@ func emitCounterRegister(p *Planner, f, register crdt.Field, val value.Value, ob
 }
 
 // initialSync also handles a number whose hold was released, and one in a stale store.
-func (counter) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val value.Value) {
+func (counter) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value) {
 	c, problem := sumOf(p, f)
 	if awaitsKey(problem) {
 		return
@@ -203,7 +203,7 @@ func (counter) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val v
 	closeHoldIfReverted(p, f)
 }
 
-func (counter) update(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
+func (counter) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	b, caps := p.Sys.Binding, &p.Sys.Capabilities
 	locals := b.Locals(f)
 	observed, complete := model.TupleOf(p.Rec.Fields, locals)
@@ -216,7 +216,7 @@ func (counter) update(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
 	keepsEdits := caps.Conditional || slices.Contains(caps.Deltas, locals[0]) || p.HasHistory(locals)
 	pending := Pending{
 		Receives: b.Receives(f) && keepsEdits, Observed: complete, Held: held && blocksVersion(p, &h, newest),
-		Debounced: slices.Contains(p.unsettled.Debounced, f),
+		Debounced: slices.Contains(p.pass.unsettled.Debounced, f),
 	}
 	if !c.Newest.IsZero() {
 		pending.Version = VersionNewer // the shadow's version does not identify a sum
@@ -240,7 +240,7 @@ func (counter) update(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
 	return admitWrite(p, f, observed, changed, c.Newest)
 }
 
-func (counter) confirm(p *Planner, f crdt.Field, in *Intent) {
+func (counter) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 	w := in.Fields.Get(f)
 	observed, complete := p.Observed(f)
 	if !complete {
@@ -264,7 +264,7 @@ func (counter) confirm(p *Planner, f crdt.Field, in *Intent) {
 	case CounterFromWritten:
 		setSynced(p, f, writtenValues(w, observed), w.Version)
 		if p.Sys.Capabilities.Table { // for stopIfRowLoops
-			editField(p, f).WroteMillis = systemNow(p)
+			editField(p, f).WroteMillis = p.systemNow()
 		}
 	case CounterFromHistory:
 		if p.Shadow.Field(f).Observed == "" {
@@ -274,28 +274,28 @@ func (counter) confirm(p *Planner, f crdt.Field, in *Intent) {
 	closeIncomingHold(p, f)
 }
 
-func (c counter) share(p *Planner, f crdt.Field, _ model.Tuple) {
+func (c counter) share(p *FieldPlanner, f crdt.Field, _ model.Tuple) {
 	c.capture(p, f)
 }
 
-func (counter) create(p *Planner, f crdt.Field) (wait bool) {
+func (counter) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 	c, problem := sumOf(p, f)
 	if problem != nil || c.Newest.IsZero() {
-		return false // Update reports the problem once the record exists
+		return w, false // Update reports the problem once the record exists
 	}
 	writes, problem := p.Sys.Binding.Put(f, value.Int(c.Sum), nil)
-	if problem == nil && len(writes) > 0 {
-		addToCreate(p, f, writes, c.Newest)
+	if problem != nil || len(writes) == 0 {
+		return w, false
 	}
-	return false
+	return writeInCreate(p, f, writes, c.Newest), false
 }
 
-func (counter) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
+func (counter) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	revertToPactValue(p, f, observed)
 }
 
 // addSeen adds the counter's registers if the local number equaled their sum.
-func (counter) addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
+func (counter) addSeen(p *FieldPlanner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
 	c, problem := sumOf(p, f)
 	if problem != nil || !c.Newest.IsZero() && !showsSum(p, f, c.Sum, p.Shadow.Field(f).Observed.Tuple()) {
 		return
@@ -305,14 +305,14 @@ func (counter) addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base) 
 	}
 }
 
-func (counter) agrees(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func (counter) agrees(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	c, problem := sumOf(p, f)
 	return problem == nil && (showsSum(p, f, c.Sum, observed) || c.Newest.IsZero() && isEmpty(observed))
 }
 
 // lags reports whether other agents changed a counter and the history shows that the agent's
 // writes here add up to a different amount. Without a history, any change since the checkpoint may be a user's.
-func lags(p *Planner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
+func lags(p *FieldPlanner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 	locals := p.Locals(f)
 	unwritten, changed := int64(0), false
 	for author, delta := range c.Shares { // order does not matter
@@ -343,12 +343,12 @@ func lags(p *Planner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 
 // showsSum reports whether the local values of a counter are those that the binding writes for
 // sum. They are less than sum by the binding's safety stock.
-func showsSum(p *Planner, f crdt.Field, sum int64, local model.Tuple) bool {
+func showsSum(p *FieldPlanner, f crdt.Field, sum int64, local model.Tuple) bool {
 	return needsNoWrite(p, f, value.Int(sum), local)
 }
 
 // HoldAmbiguousCounter holds a number until an operator confirms or discards it. Its shadow gets version, unless it has one.
-func HoldAmbiguousCounter(p *Planner, f crdt.Field, version crdt.OpID) {
+func HoldAmbiguousCounter(p *FieldPlanner, f crdt.Field, version crdt.OpID) {
 	sh := editField(p, f)
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
 	holdLocalEdit(p, f, model.CodeCounterAmbiguous, AmbiguousCounter, false)
@@ -356,8 +356,8 @@ func HoldAmbiguousCounter(p *Planner, f crdt.Field, version crdt.OpID) {
 
 // ReportNegative keeps a hold open while a counter that the pact declares non-negative is below
 // zero. The hold is on a part of the field that has no register, so it alerts but blocks nothing.
-func ReportNegative(p *Planner) {
-	beginFields(p)
+func ReportNegative(p *FieldPlanner) {
+	p = newPass(p)
 	for i := range p.Pact.Fields {
 		f := p.Pact.Fields[i].Name
 		if !p.Pact.Fields[i].NonNegative || !slices.Contains(p.Sys.Binding.Fields(), f) {

@@ -13,7 +13,7 @@ import (
 // debounceEdit reports whether an observed change of f must still wait, and if so enqueues a read
 // for the end of the wait. Initial sync and recovery do not wait, because the evidence that they
 // use is gone by the next read.
-func debounceEdit(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func debounceEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	debounce, sh := p.Sys.Binding.Debounce(f), p.Shadow.Fields.Get(f)
 	if debounce == 0 || sh.Observed == "" || isEchoOfOwnWrite(p, f, sh, observed) {
 		return false
@@ -30,7 +30,7 @@ func debounceEdit(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	if due <= p.Now {
 		return false
 	}
-	p.unsettled.Debounced = append(p.unsettled.Debounced, f)
+	p.pass.unsettled.Debounced = append(p.pass.unsettled.Debounced, f)
 	p.WaitUntil(due, "an edit is being debounced")
 	return true
 }
@@ -38,7 +38,7 @@ func debounceEdit(p *Planner, f crdt.Field, observed model.Tuple) bool {
 // DebounceDeadline returns when the given fields of an unlinked record will have been unchanged for
 // their debounce times, according to the system's timestamps. It ignores a timestamp that is
 // further in the future than the debounce time.
-func DebounceDeadline(p *Planner, fields []crdt.Field) (dueMillis int64) {
+func DebounceDeadline(p *FieldPlanner, fields []crdt.Field) (dueMillis int64) {
 	b := p.Sys.Binding
 	for _, f := range fields {
 		debounce := b.Debounce(f).Milliseconds()

@@ -40,18 +40,18 @@ const (
 )
 
 // defendedEdit returns the defended edit of f, or a zero one. It must not be modified.
-func defendedEdit(p *Planner, f crdt.Field) *DefendedEdit {
+func defendedEdit(p *FieldPlanner, f crdt.Field) *DefendedEdit {
 	return cmp.Or(p.Defended[f], &DefendedEdit{})
 }
 
-func setDefendedEdit(p *Planner, f crdt.Field, edit *DefendedEdit) {
+func setDefendedEdit(p *FieldPlanner, f crdt.Field, edit *DefendedEdit) {
 	SetInMap(&p.Defended, f, edit)
 	p.Do(SetDefended{f, edit})
 }
 
 // recordDefendedEdit stores op, an edit just emitted on base, if the field's conflict policy needs
 // it.
-func recordDefendedEdit(p *Planner, field *pact.Field, op crdt.OpID, base shadow.Version) {
+func recordDefendedEdit(p *FieldPlanner, field *pact.Field, op crdt.OpID, base shadow.Version) {
 	if NewestWins(field) {
 		return
 	}
@@ -84,7 +84,7 @@ func (c *DefendedEdit) addAncestor(ancestor Ancestor) {
 
 // ancestorOf returns the value of the version v, whose own ancestors are earlier. It must be called
 // before the shadow is updated with the edit made on v.
-func ancestorOf(p *Planner, f crdt.Field, v shadow.Version, earlier []Ancestor) Ancestor {
+func ancestorOf(p *FieldPlanner, f crdt.Field, v shadow.Version, earlier []Ancestor) Ancestor {
 	out := Ancestor{ID: v.ID}
 	r := openedRegister(p, sharedRegisters(p).Delivered(f))
 	if val, ok := r.readable(); ok && r.Op.ID() == v.ID {
@@ -110,7 +110,7 @@ func ancestorOf(p *Planner, f crdt.Field, v shadow.Version, earlier []Ancestor) 
 // version only if no conflict occurred in between, because later versions do not contain the edit
 // of a conflict's loser. That cannot be the case if r and loser, the op of c, both continue the
 // ancestor, and neither author has seen a later version in the feed.
-func findCommonAncestor(p *Planner, c *DefendedEdit, loser *crdt.Op, r *Register) (val value.Value, ok bool) {
+func findCommonAncestor(p *FieldPlanner, c *DefendedEdit, loser *crdt.Op, r *Register) (val value.Value, ok bool) {
 	preds := predecessorsOf(p, r)
 	// A conflict that one of these has won does not separate r from an ancestor: the winner is r, or
 	// r's author had not seen it.
@@ -141,7 +141,7 @@ func findCommonAncestor(p *Planner, c *DefendedEdit, loser *crdt.Op, r *Register
 
 // predecessorsOf returns the predecessor of r, that version's predecessor, and so on, as far as conflict
 // records show them. The predecessor of a merge is the edit that lost, so the list leads through merges.
-func predecessorsOf(p *Planner, r *Register) []crdt.OpID {
+func predecessorsOf(p *FieldPlanner, r *Register) []crdt.OpID {
 	all := conflictsOf(p, r.Op.Key.Field)
 	preds := []crdt.OpID{r.Op.Base.Pred}
 	for range all { // bounded, because a partner could forge a cycle
@@ -169,7 +169,7 @@ func (c *DefendedEdit) seenByWinner(conflict *Conflict, cur *Register) bool {
 // is no such merge or the changes overlap; the edit is then an ordinary concurrent one.
 //
 // The shadow must keep its version after a rebased edit, so that the result gets written.
-func rebaseEdit(p *Planner, field *pact.Field, val value.Value, base shadow.Version) (value.Value, *Register) {
+func rebaseEdit(p *FieldPlanner, field *pact.Field, val value.Value, base shadow.Version) (value.Value, *Register) {
 	f, sh := field.Name, p.Shadow.Fields.Get(field.Name)
 	if !merges(field) || sh.Observed == "" || sh.Version.ID != base.ID {
 		return val, nil
@@ -189,7 +189,7 @@ func rebaseEdit(p *Planner, field *pact.Field, val value.Value, base shadow.Vers
 
 // findUnwrittenMerge returns the field's defended op if it combines the shadow's version with another
 // one and is not written yet. Otherwise it returns a zero register.
-func findUnwrittenMerge(p *Planner, f crdt.Field) *Register {
+func findUnwrittenMerge(p *FieldPlanner, f crdt.Field) *Register {
 	written := p.Shadow.Field(f).Version
 	defended := defendedEdit(p, f)
 	if defended.Op == written.ID || defended.Merges == 0 && defended.Restates.Pred.IsZero() {
@@ -203,7 +203,7 @@ func findUnwrittenMerge(p *Planner, f crdt.Field) *Register {
 }
 
 // recordRebasedEdit is recordDefendedEdit for an op whose value rebaseEdit has based on onto.
-func recordRebasedEdit(p *Planner, op crdt.OpID, onto *Register) {
+func recordRebasedEdit(p *FieldPlanner, op crdt.OpID, onto *Register) {
 	f := onto.Op.Key.Field
 	old := defendedEdit(p, f)
 	val, _ := onto.readable()

@@ -10,7 +10,7 @@ import (
 // value. Neither the constant nor the system's choice may replace the value that a partner has chosen.
 
 // statusOf returns the status on which f depends, or "".
-func statusOf(p *Planner, f crdt.Field) crdt.Field {
+func statusOf(p *FieldPlanner, f crdt.Field) crdt.Field {
 	if b, ok := p.BindingOf(p.System).(model.DependentBinding); ok {
 		return b.DependsOn(f)
 	}
@@ -18,13 +18,13 @@ func statusOf(p *Planner, f crdt.Field) crdt.Field {
 }
 
 // awaitsStatus reports whether the planned write only takes a step toward the status on which f depends.
-func awaitsStatus(p *Planner, f crdt.Field) bool {
+func awaitsStatus(p *FieldPlanner, f crdt.Field, planned *FieldWrites) bool {
 	status := statusOf(p, f)
-	return p.write.Has(status) && atIntermediateStatus(p, status, p.write.Get(status).Writes)
+	return planned.Has(status) && atIntermediateStatus(p, status, planned.Get(status).Writes)
 }
 
 // withDependents returns the writes of a status with the pact's values in place of the constants.
-func withDependents(p *Planner, status crdt.Field, writes model.Tuple) model.Tuple {
+func withDependents(p *FieldPlanner, status crdt.Field, writes model.Tuple) model.Tuple {
 	if len(writes) < 2 {
 		return writes
 	}

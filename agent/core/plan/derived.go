@@ -13,13 +13,13 @@ import (
 // The local value of a derived field (see model.Deriver) can become outdated without a new version of its register. Its
 // shadow therefore has a digest of the last result, and loses its version when that changes. The usual rules then write it.
 
-func isDerived(p *Planner, f crdt.Field) bool {
+func isDerived(p *FieldPlanner, f crdt.Field) bool {
 	_, ok := p.Sys.Derived[f]
 	return ok
 }
 
 // put is Binding.Put, with the inputs of a derived field.
-func put(p *Planner, f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
+func put(p *FieldPlanner, f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if !isDerived(p, f) {
 		return p.Sys.Binding.Put(f, v, local)
 	}
@@ -32,7 +32,7 @@ func put(p *Planner, f crdt.Field, v value.Value, local map[string]value.Value) 
 
 // sourceRegister is desiredRegister for a write. A derived field may have a result although it is unwritten. The
 // record's lifecycle then stands in as its version.
-func sourceRegister(p *Planner, f crdt.Field) *Register {
+func sourceRegister(p *FieldPlanner, f crdt.Field) *Register {
 	r := desiredRegister(p, f)
 	if r.IsZero() && isDerived(p, f) {
 		return &Register{Register: p.Life(p.Shadow.Shared())}
@@ -41,7 +41,7 @@ func sourceRegister(p *Planner, f crdt.Field) *Register {
 }
 
 // refreshDerived makes a derived field outdated if its result has changed.
-func refreshDerived(p *Planner, f crdt.Field) {
+func refreshDerived(p *FieldPlanner, f crdt.Field) {
 	for _, id := range p.Inputs[f].Targets {
 		p.Do(Await{SharedPlace(p.System, id).Until(wait.Edited), SharedPlace(p.System, p.Shadow.ID)})
 	}

@@ -9,8 +9,8 @@ import (
 
 // DiscardSkippedEdits copies skipped local edits into the shadow, so that they are not emitted and
 // incoming writes resume. It follows [Capture], so an edit that has become valid is still sent.
-func DiscardSkippedEdits(p *Planner, open *Intent) {
-	beginFields(p)
+func DiscardSkippedEdits(p *FieldPlanner, open *Intent) {
+	p = newPass(p)
 	for _, d := range p.Record(p.Shadow.ID).Holds.Decisions {
 		f := d.Field
 		h, _ := fieldHold(p, f)
@@ -29,8 +29,8 @@ func DiscardSkippedEdits(p *Planner, open *Intent) {
 }
 
 // DiscardLocal gives up the local values of a record, so that the pact's are written over them.
-func DiscardLocal(p *Planner) {
-	beginFields(p)
+func DiscardLocal(p *FieldPlanner) {
+	p = newPass(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		if observed, complete := p.Observed(f); complete {
 			KindOf(p.Pact, f).discardLocal(p, f, observed)
@@ -39,7 +39,7 @@ func DiscardLocal(p *Planner) {
 }
 
 // discardLocal keeps a value that the pact never had: there is nothing to write back, so Capture emits it as an edit.
-func (scalar) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
+func (scalar) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if !desiredRegister(p, f).IsZero() {
 		revertToPactValue(p, f, observed)
 	}
@@ -47,7 +47,7 @@ func (scalar) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
 
 // discardLocal removes an element that the pact never had, because it may be the system's spelling
 // of one that was removed.
-func (element) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
+func (element) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	want := desiredRegister(p, f)
 	if want.IsZero() {
 		if val, problem := p.Sys.Binding.Get(f, observed); problem != nil || val.IsNull() || !sendsField(p, f) {
@@ -60,7 +60,7 @@ func (element) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
 
 // revertToPactValue clears the version in a field's shadow and exempts the pact's version from the
 // brake, so that it overwrites the discarded local value.
-func revertToPactValue(p *Planner, f crdt.Field, observed model.Tuple) {
+func revertToPactValue(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	next := shadow.Field{Observed: shadow.ValuesOf(observed), Unshared: shadow.UnsharedDiscarded}
 	if old := p.Shadow.Fields.Get(f); old.Observed == next.Observed {
 		next.Unshared = old.Unshared
@@ -74,20 +74,20 @@ func revertToPactValue(p *Planner, f crdt.Field, observed model.Tuple) {
 }
 
 // restoresAtOnce reports whether a local edit of f is undone as soon as it is read.
-func restoresAtOnce(p *Planner, f crdt.Field) bool {
+func restoresAtOnce(p *FieldPlanner, f crdt.Field) bool {
 	return p.Sys.RestoresEdits && p.Sys.Binding.Receives(f) && !p.Sys.Binding.Sends(f)
 }
 
 // awaitsClearing reports whether the value of a field that only receives was discarded, and its original never had one.
-func awaitsClearing(p *Planner, f crdt.Field) bool {
+func awaitsClearing(p *FieldPlanner, f crdt.Field) bool {
 	return p.Shadow.Field(f).Unshared == shadow.UnsharedDiscarded && (isOneWayCopy(p, f) || restoresAtOnce(p, f)) && sourceRegister(p, f).IsZero()
 }
 
 // planClearing returns the write that empties f. A write that the system has refused waits for the retry of its hold.
-func planClearing(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
+func planClearing(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	observed, complete := p.Observed(f)
 	h, held := fieldHold(p, f)
-	if !complete || p.fromShadow || held && blocksVersion(p, &h, crdt.OpID{}) {
+	if !complete || p.pass.fromShadow || held && blocksVersion(p, &h, crdt.OpID{}) {
 		return w, false
 	}
 	writes := clearingWrites(p, f, observed)
@@ -100,7 +100,7 @@ func planClearing(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
 }
 
 // clearingWrites returns the local values that empty f, or none if it is empty or the binding cannot empty it.
-func clearingWrites(p *Planner, f crdt.Field, observed model.Tuple) model.Tuple {
+func clearingWrites(p *FieldPlanner, f crdt.Field, observed model.Tuple) model.Tuple {
 	writes, problem := put(p, f, value.Null(), p.Rec.Fields)
 	if problem != nil || isEmpty(observed) {
 		return nil

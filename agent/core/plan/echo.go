@@ -26,12 +26,12 @@ func (e Echo) Decide(window time.Duration) bool {
 
 // isEchoOfOwnWrite reports whether the agent wrote the observed value since the last capture, or an
 // automation normalized the agent's write.
-func isEchoOfOwnWrite(p *Planner, f crdt.Field, sh shadow.Field, observed model.Tuple) bool {
+func isEchoOfOwnWrite(p *FieldPlanner, f crdt.Field, sh shadow.Field, observed model.Tuple) bool {
 	locals := p.Locals(f)
 	if !p.HasHistory(locals) || sh.Observed == "" && sh.Version.ID.IsZero() {
 		return false
 	}
-	if sh.Debounce != nil || p.Released || slices.Contains(p.replaced, f) {
+	if sh.Debounce != nil || p.RestoreAccepted || slices.Contains(p.pass.replaced, f) {
 		return false // the change began as an edit
 	}
 	if !p.Sys.Binding.Receives(f) {
@@ -53,14 +53,14 @@ func isEchoOfOwnWrite(p *Planner, f crdt.Field, sh shadow.Field, observed model.
 
 // siblingMayHaveWritten reports whether a change by the agent's account may be a write through
 // another binding, which is an edit for this one. See lifecycle.HoldOutOfScope for unsubscribes.
-func siblingMayHaveWritten(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func siblingMayHaveWritten(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	return p.HasSibling || len(p.Sys.Siblings) > 0 && prevails(p, f, observed)
 }
 
 // changedByUser reports whether the history shows that a user changed locals after both the last
 // capture and the agent's last write. Changes by automations are skipped, because they may have
 // reacted to the user's edit.
-func changedByUser(p *Planner, locals []string) bool {
+func changedByUser(p *FieldPlanner, locals []string) bool {
 	for _, c := range slices.Backward(p.Rec.History) {
 		switch {
 		case c.ID == p.Shadow.HistoryID && c.ID != "": // changes of set elements have no ID
@@ -75,7 +75,7 @@ func changedByUser(p *Planner, locals []string) bool {
 
 // editedBack reports whether f has the values of its shadow, but a user has changed it and set it back
 // since the last capture.
-func editedBack(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func editedBack(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
 	changes, complete := newChanges(p, locals)
 	if !complete || p.Shadow.Updated == 0 || p.IsRebuilding() || isWriting(p.LastWrite, f) || !sh.Observed.Equal(observed) {
@@ -87,7 +87,7 @@ func editedBack(p *Planner, f crdt.Field, observed model.Tuple) bool {
 }
 
 // captureEditBack emits the shadow's value again, because it may be newer than another site's edit.
-func captureEditBack(p *Planner, f crdt.Field, observed model.Tuple) {
+func captureEditBack(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	c := inspectChange(p, f, observed)
 	// Sent again, a value that stands for several, or for none, would change the pact's.
 	inexact := c.OwnPerson || p.Shadow.Field(f).Person == shadow.PersonFallback || len(meaningsOf(p, f, observed)) > 1
@@ -100,7 +100,7 @@ func captureEditBack(p *Planner, f crdt.Field, observed model.Tuple) {
 
 // isStale reports whether the agent writes f, and the system marks one of its local fields in
 // connectors.Record.Stale.
-func isStale(p *Planner, f crdt.Field) bool {
+func isStale(p *FieldPlanner, f crdt.Field) bool {
 	b := p.Sys.Binding
 	if len(p.Rec.Stale) == 0 || !b.Receives(f) {
 		return false

@@ -36,5 +36,7 @@ func TestPlannerHasOnlyValues(t *testing.T) {
 			}
 		}
 	}
-	check("Planner", reflect.TypeFor[Planner]())
+	for _, facts := range []any{FieldPlanner{}, EntryFacts{}, LocalFacts{}, SharedFacts{}, CallFacts{}, LocalDeletion{}, RemoteDeletion{}} {
+		check(reflect.TypeOf(facts).Name(), reflect.TypeOf(facts))
+	}
 }

@@ -43,9 +43,9 @@ func isForeignInput(rc *Context, f crdt.Field, name string) bool {
 }
 
 // stopsOwnEdit reports whether f is foreign because of one input, and a user has edited another, or added an item to the same list.
-func stopsOwnEdit(p *Planner, f crdt.Field) bool {
+func stopsOwnEdit(p *FieldPlanner, f crdt.Field) bool {
 	sh := p.Shadow.Field(f)
-	if !slices.Contains(p.foreign, f) || !p.Sys.Binding.Sends(f) || f.IsPart() {
+	if !slices.Contains(p.pass.foreign, f) || !p.Sys.Binding.Sends(f) || f.IsPart() {
 		return false
 	}
 	if sh.Observed == "" && sh.Version.ID.IsZero() && p.Sys.Binding.Receives(f) {
@@ -64,7 +64,7 @@ func stopsOwnEdit(p *Planner, f crdt.Field) bool {
 }
 
 // holdStoppedEdit opens the hold of a field for which stopsOwnEdit is true.
-func holdStoppedEdit(p *Planner, f crdt.Field) {
+func holdStoppedEdit(p *FieldPlanner, f crdt.Field) {
 	foreign := lists.Without(p.Locals(f), func(name string) bool { return !isForeignInput(p.Context, f, name) })
 	holdLocalEdit(p, f, model.CodeValueOtherPact, "the edit is not sent, because the rule also reads "+foreign[0]+", which has content from another sync", false)
 }

@@ -3,7 +3,6 @@ package plan
 import (
 	"maps"
 
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -16,46 +15,43 @@ const maxFromShadowBytes = 64 << 10
 
 // UpdateFromShadow plans an update as if a read had returned the shadow, and returns the fields to write. The write must be
 // conditional on the shadow's revision. It has no fields unless it covers all outdated ones.
-func UpdateFromShadow(p *Planner) (write shadow.SortedMap[crdt.Field, FieldWrite]) {
-	beginFields(p)
-	p.fromShadow = true
-	if p.unread == nil {
-		p.unread = &connectors.Record{Fields: map[string]value.Value{}}
+func UpdateFromShadow(p *FieldPlanner) FieldWrites {
+	p = newPass(p)
+	p.pass.fromShadow = true
+	p.Rec = &connectors.Record{Key: p.Shadow.Key, Revision: p.Shadow.Revision, Fields: map[string]value.Value{}}
+	if len(p.Sys.Derived) > 0 {
+		return FieldWrites{}
 	}
-	p.Rec, p.unread.Key, p.unread.Revision = p.unread, p.Shadow.Key, p.Shadow.Revision
-	if len(p.Sys.Derived) == 0 && updateAll(p, listOutdated(p)) {
-		return p.write
-	}
-	return write
+	return updateAll(p, listOutdated(p))
 }
 
-// updateAll plans the write of each field from its shadow, and reports whether that was possible.
-func updateAll(p *Planner, outdated []crdt.Field) bool {
+// updateAll plans the write of each outdated field from its shadow. The result is empty if that fails for any of them.
+func updateAll(p *FieldPlanner, outdated []crdt.Field) (write FieldWrites) {
 	for _, f := range outdated {
 		clear(p.Rec.Fields)
 		maps.Insert(p.Rec.Fields, p.Shadow.Field(f).Observed.Tuple().All())
 		w, ok := KindOf(p.Pact, f).update(p, f)
 		if !ok {
-			return false
+			return FieldWrites{}
 		}
 		for name := range w.Writes.All() {
-			if _, known := p.Rec.Fields[name]; !known { // the rule sets a further field, unless that has the value
-				return false
+			if _, known := p.Rec.Fields[name]; !known { // the rule also sets another local field, whose value only a read can show
+				return FieldWrites{}
 			}
 		}
-		p.write.Set(f, w)
+		write.Set(f, w)
 	}
 	for _, f := range outdated { // last, because a read would count the changes again
-		if applyIncomingBrake(p, f, p.write.Get(f).Version.ID) {
-			return false
+		if applyIncomingBrake(p, f, write.Get(f).Version.ID) {
+			return FieldWrites{}
 		}
 	}
-	return true
+	return write
 }
 
 // listOutdated returns the received scalar fields whose shadows lack the pact's version. It returns
 // none if one of them cannot be planned without a read.
-func listOutdated(p *Planner) (outdated []crdt.Field) {
+func listOutdated(p *FieldPlanner) (outdated []crdt.Field) {
 	size := 0
 	for _, f := range p.Sys.Binding.Fields() {
 		if !isOutdated(p, f) || !p.Sys.Binding.Receives(f) {
@@ -76,7 +72,7 @@ func listOutdated(p *Planner) (outdated []crdt.Field) {
 
 // isSelfContained reports whether the write of f depends only on its register and its local values,
 // and not on a conflict policy, a workflow, other records or entries.
-func isSelfContained(p *Planner, f crdt.Field) bool {
+func isSelfContained(p *FieldPlanner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	if !ok || field.Policy() != pact.PolicyNewest || field.IsForeignKey() || p.Sys.Binding.UsesTransitions(f) {
 		return false

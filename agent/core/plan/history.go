@@ -65,7 +65,7 @@ func LastChange(changes []connectors.Change, locals []string) (connectors.Change
 }
 
 // lastChangeOf is [LastChange] for a field of the read.
-func lastChangeOf(p *Planner, f crdt.Field) (connectors.Change, bool) {
+func lastChangeOf(p *FieldPlanner, f crdt.Field) (connectors.Change, bool) {
 	return LastChange(p.Rec.History, p.Locals(f))
 }
 
@@ -96,7 +96,7 @@ func Continues(rec *connectors.Record, mark string) bool {
 
 // TraceWrite examines the history after the entry mark. before holds the local values at that
 // point.
-func TraceWrite(p *Planner, changes []connectors.Change, mark string, locals []string, before model.Tuple) WriteTrace {
+func TraceWrite(p *FieldPlanner, changes []connectors.Change, mark string, locals []string, before model.Tuple) WriteTrace {
 	start := indexOfMark(changes, mark) + 1
 	t := WriteTrace{Complete: p.HasHistory(locals) && (mark == "" || start > 0)}
 	if !t.Complete {
@@ -152,7 +152,7 @@ func actorName(a connectors.Actor) string { return cmp.Or(a.Email, a.Name) }
 
 // EstimateEditTime returns the best available estimate of when the observed values of f in r were
 // set.
-func EstimateEditTime(p *Planner, r *connectors.Record, f crdt.Field, observed model.Tuple, lastUpdated int64) EditTime {
+func EstimateEditTime(p *FieldPlanner, r *connectors.Record, f crdt.Field, observed model.Tuple, lastUpdated int64) EditTime {
 	if locals := p.Locals(f); p.HasHistory(locals) {
 		last, ok := LastChange(r.History, locals)
 		if ok && last.New.Equal(observed.Get(last.Field)) && !last.At.IsZero() {
@@ -173,4 +173,4 @@ func EstimateEditTime(p *Planner, r *connectors.Record, f crdt.Field, observed m
 }
 
 // systemNow returns the event's time on the system's clock, in Unix milliseconds.
-func systemNow(p *Planner) int64 { return p.Now + p.ClockAhead.Milliseconds() }
+func (p *Planner) systemNow() int64 { return p.Now + p.ClockAhead.Milliseconds() }

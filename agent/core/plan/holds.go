@@ -10,17 +10,17 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-func blocksVersion(p *Planner, h *model.Hold, op crdt.OpID) bool {
+func blocksVersion(p *FieldPlanner, h *model.Hold, op crdt.OpID) bool {
 	return h.Blocks(op, isFieldSkipped(p, h.Field))
 }
 
 // holdLocalEdit opens the hold of a local edit. It also blocks incoming writes to the field.
-func holdLocalEdit(p *Planner, f crdt.Field, code, message string, quiet bool) {
+func holdLocalEdit(p *FieldPlanner, f crdt.Field, code, message string, quiet bool) {
 	holdProblem(p, f, &model.Problem{Code: code, Message: message, Keep: quiet})
 }
 
 // holdProblem is holdLocalEdit for an edit that the binding cannot convert.
-func holdProblem(p *Planner, f crdt.Field, problem *model.Problem) {
+func holdProblem(p *FieldPlanner, f crdt.Field, problem *model.Problem) {
 	if f.IsPart() && !p.Shadow.Fields.Has(f) { // without a shadow, the hold would outlive the element
 		setShadow(p, f, shadow.Field{})
 	}
@@ -31,7 +31,7 @@ func holdProblem(p *Planner, f crdt.Field, problem *model.Problem) {
 
 // holdUnmappableEdit is holdProblem, but the hold of an unresolved reference alerts if it leaves the sites with
 // different references.
-func holdUnmappableEdit(p *Planner, f crdt.Field, problem *model.Problem) {
+func holdUnmappableEdit(p *FieldPlanner, f crdt.Field, problem *model.Problem) {
 	if problem.Code != model.CodeRefUnresolved || problem.Transient || !p.Sys.Binding.Receives(f) {
 		holdProblem(p, f, problem)
 		return
@@ -48,21 +48,21 @@ func holdUnmappableEdit(p *Planner, f crdt.Field, problem *model.Problem) {
 }
 
 // holdIncoming holds a version that cannot be written.
-func holdIncoming(p *Planner, f crdt.Field, version crdt.OpID, problem *model.Problem) {
+func holdIncoming(p *FieldPlanner, f crdt.Field, version crdt.OpID, problem *model.Problem) {
 	p.OpenHold(incomingHold(p, f, version, problem))
 }
 
-func incomingHold(p *Planner, f crdt.Field, version crdt.OpID, problem *model.Problem) model.Hold {
+func incomingHold(p *FieldPlanner, f crdt.Field, version crdt.OpID, problem *model.Problem) model.Hold {
 	return model.Hold{Record: p.Shadow.ID, Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: version}
 }
 
 // holdNotWriter holds an edit of a field that this site may not write.
-func holdNotWriter(p *Planner, f crdt.Field) {
+func holdNotWriter(p *FieldPlanner, f crdt.Field) {
 	holdLocalEdit(p, f, pact.ReasonWriter, "the sync does not let your side write the field", false)
 }
 
 // holdOversizeSets holds each set that is too large, and closes the hold of one that no longer is.
-func holdOversizeSets(p *Planner) {
+func holdOversizeSets(p *FieldPlanner) {
 	for _, set := range describeSets(p.Sys.Binding) {
 		if h, _ := fieldHold(p, set.Name); set.TooLarge {
 			holdLocalEdit(p, set.Name, model.CodeSetOversize, fmt.Sprintf("the local set has more than %d elements; remove some to sync it", MaxSetElements), false)
@@ -74,7 +74,7 @@ func holdOversizeSets(p *Planner) {
 
 // closeHoldIfReverted closes the hold of a field that turned out to have no local edit. The hold of
 // an op that the hub refused, which has a Version, stays until the field is edited again.
-func closeHoldIfReverted(p *Planner, f crdt.Field) {
+func closeHoldIfReverted(p *FieldPlanner, f crdt.Field) {
 	if len(p.Record(p.Shadow.ID).Holds.Open) == 0 {
 		return
 	}
@@ -91,7 +91,7 @@ func closeHoldIfReverted(p *Planner, f crdt.Field) {
 
 // closeIncomingHold closes a field's incoming hold and drops its brake pass, once the remote
 // version is applied. The hold of an overwritten reference stays for the operator.
-func closeIncomingHold(p *Planner, f crdt.Field) {
+func closeIncomingHold(p *FieldPlanner, f crdt.Field) {
 	p.DropApproval(p.Shadow.ID, f)
 	if h, held := fieldHold(p, f); held && !h.Outgoing && h.Code != model.CodeRefOverwritten {
 		closeFieldHold(p, f)
@@ -102,7 +102,7 @@ func closeIncomingHold(p *Planner, f crdt.Field) {
 func awaitsKey(p *model.Problem) bool { return p != nil && p.Code == model.CodeKeyMissing }
 
 // isOutsideMassEdit reports whether a guard is stopping a mass edit, and the read has no new edit of any of its fields.
-func isOutsideMassEdit(p *Planner) bool {
+func isOutsideMassEdit(p *FieldPlanner) bool {
 	return len(p.MassEdited) > 0 && !slices.ContainsFunc(p.MassEdited, func(name string) bool {
 		f := crdt.Field(name)
 		h, _ := fieldHold(p, f)
@@ -111,21 +111,21 @@ func isOutsideMassEdit(p *Planner) bool {
 }
 
 // applyOutgoingBrake counts a local edit, and holds it if the brake stops it.
-func applyOutgoingBrake(p *Planner, f crdt.Field) (stopped bool) {
+func applyOutgoingBrake(p *FieldPlanner, f crdt.Field) (stopped bool) {
 	h := model.Hold{
 		Record: p.Shadow.ID, Field: f, Key: p.Shadow.Key, Code: model.BrakeChangeOut.Code(), Outgoing: true, Message: "local edits exceeded the hourly limit",
 	}
 	if p.Sys.Capabilities.Table && p.Sys.Brakes[model.BrakeChangeOut] <= 0 {
 		h.Message = "most rows of the table were edited at once"
 	}
-	if _, isNew := p.Record(h.Record).Holds.Braking(&h); isNew && p.outsideMassEdit {
+	if _, isNew := p.Record(h.Record).Holds.Braking(&h); isNew && p.pass.outsideMassEdit {
 		return false
 	}
 	return p.ApplyBrake(model.BrakeChangeOut, h)
 }
 
 // applyIncomingBrake counts the write of a version of f, and holds it if the brake stops it.
-func applyIncomingBrake(p *Planner, f crdt.Field, version crdt.OpID) (stopped bool) {
+func applyIncomingBrake(p *FieldPlanner, f crdt.Field, version crdt.OpID) (stopped bool) {
 	return p.ApplyBrake(model.BrakeChangeIn, model.Hold{
 		Record: p.Shadow.ID, Field: f, Key: p.Shadow.Key, Version: version, Message: "incoming edits exceeded the hourly limit",
 	})

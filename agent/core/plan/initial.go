@@ -12,7 +12,7 @@ import (
 
 const codeInitialMismatch = "initial_sync.mismatch"
 
-func (scalar) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val value.Value) {
+func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value) {
 	want := desiredRegister(p, f)
 	when := editTimeOf(p, f, observed)
 	if recoverField(p, f, observed, val, want, when) || syncNewColumn(p, f, observed, val, want) {
@@ -27,7 +27,7 @@ func (scalar) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val va
 		Rebuilt: p.IsRebuilding(), Unpublished: mayBeUnpublishedEdit(p, f, val, when),
 		LocalUnsubscribed: prevails(p, f, observed), PactUnsubscribed: pactPrevails(p, want),
 	}
-	if p.Local.Adoption.Copy && facts.Pact == PactUnwritten && facts.ByAgent && !facts.NumberOrURL { // as after its create, a default is no edit
+	if p.FormerLink.Copy && facts.Pact == PactUnwritten && facts.ByAgent && !facts.NumberOrURL { // as after its create, a default is no edit
 		setFirstValue(p, f, observed, shadow.UnsharedDefault)
 		return
 	}
@@ -52,24 +52,24 @@ func (scalar) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val va
 
 // wasSentBefore reports whether an earlier sync has sent the edit of an adopted record's enum. The other side's older value then stands
 // for this one too, as a desk's "open" does for "in progress". An imported link has no time of creation.
-func wasSentBefore(p *Planner, f crdt.Field, when EditTime) bool {
-	former := &p.Local.Adoption
+func wasSentBefore(p *FieldPlanner, f crdt.Field, when EditTime) bool {
+	former := &p.FormerLink
 	return p.PactField(f).Type == pact.TypeEnum && former.State == shadow.FormerSynced && former.Created != 0 && model.Millis(when.At.Add(-p.ClockAhead)) < former.EndedMillis
 }
 
-func holdMismatch(p *Planner, f crdt.Field) {
+func holdMismatch(p *FieldPlanner, f crdt.Field) {
 	holdLocalEdit(p, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip to use the shared value", false)
 }
 
 // replaceShared emits a local value over the version in r, which its user has never seen, and keeps that for restoring.
-func replaceShared(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
+func replaceShared(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
 	if replaced, ok := r.readable(); ok && !p.IsRebuilding() && !p.Sys.Binding.UsesNumberOrURL(f) {
 		keepReplaced(p, f, replaced)
 	}
 	emitEditOver(p, f, observed, val, r, when)
 }
 
-func (element) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val value.Value) {
+func (element) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value) {
 	want := desiredRegister(p, f)
 	when := editTimeOf(p, f, observed)
 	if recoverField(p, f, observed, val, want, when) {
@@ -121,7 +121,7 @@ func pactValueOf(r *Register) PactValue {
 
 // initialReason returns why the local value of a field without a shadow is not shared. After a lost
 // store, it is usually an older version.
-func initialReason(p *Planner, f crdt.Field) shadow.Unshared {
+func initialReason(p *FieldPlanner, f crdt.Field) shadow.Unshared {
 	switch {
 	case !p.IsRebuilding():
 		return shadow.UnsharedInitial
@@ -132,14 +132,14 @@ func initialReason(p *Planner, f crdt.Field) shadow.Unshared {
 }
 
 // isAfter reports whether a time on the system's clock is later than the version in r.
-func isAfter(p *Planner, at time.Time, r *Register) bool {
+func isAfter(p *FieldPlanner, at time.Time, r *Register) bool {
 	return at.Add(-p.ClockAhead).UnixMilli()-p.Self.AheadMillis > r.Op.Stamp.Millis()
 }
 
 // mayBeUnpublishedEdit reports whether a value may be a user's edit that was never published
 // because the store was lost. Such a value is emitted without a base and with its own edit time, so
 // that the merge decides and the loser is kept as a conflict.
-func mayBeUnpublishedEdit(p *Planner, f crdt.Field, val value.Value, when EditTime) bool {
+func mayBeUnpublishedEdit(p *FieldPlanner, f crdt.Field, val value.Value, when EditTime) bool {
 	field, ok := p.Pact.Field(f)
 	last, changed := lastChangeOf(p, f)
 	isUserValue := !val.IsNull() || changed && !last.Actor.Automation // only a history distinguishes cleared from never set
@@ -148,7 +148,7 @@ func mayBeUnpublishedEdit(p *Planner, f crdt.Field, val value.Value, when EditTi
 
 // writtenByAgent reports whether the system attributes the current value of a field to the agent's
 // account.
-func writtenByAgent(p *Planner, f crdt.Field) bool {
+func writtenByAgent(p *FieldPlanner, f crdt.Field) bool {
 	last, changed := lastChangeOf(p, f)
 	if changed {
 		return last.Actor.Self

@@ -17,27 +17,27 @@ type Kind interface {
 	rank(v value.Value) Rank
 
 	// capture compares f with its shadow, and emits an op if a user edited it.
-	capture(p *Planner, f crdt.Field)
+	capture(p *FieldPlanner, f crdt.Field)
 	// update returns the write that gives f the pact's value. ok is false if there is nothing to
 	// write, or f is held or must wait.
-	update(p *Planner, f crdt.Field) (w FieldWrite, ok bool)
+	update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool)
 	// confirm updates the shadow of f from the first read after a write. It leaves the shadow
 	// different from the record where capture must emit an edit.
-	confirm(p *Planner, f crdt.Field, in *Intent)
+	confirm(p *FieldPlanner, f crdt.Field, in *Intent)
 	// agrees reports whether observed represents the pact's value.
-	agrees(p *Planner, f crdt.Field, observed model.Tuple) bool
+	agrees(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool
 
 	// share emits f when its local record is first shared.
-	share(p *Planner, f crdt.Field, observed model.Tuple)
-	// create adds f to the write of a create, or holds f if it cannot be written. wait reports
-	// that the record cannot be created without it.
-	create(p *Planner, f crdt.Field) (wait bool)
+	share(p *FieldPlanner, f crdt.Field, observed model.Tuple)
+	// create returns the part of a create that writes f. It has no local values if the create leaves f out, and then may hold f.
+	// wait is true if the record cannot be created without f.
+	create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool)
 	// initialSync captures f, whose local value is val, when it has no usable shadow.
-	initialSync(p *Planner, f crdt.Field, observed model.Tuple, val value.Value)
+	initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value)
 	// discardLocal gives up the local value of f, so that the pact's value is written over it.
-	discardLocal(p *Planner, f crdt.Field, observed model.Tuple)
+	discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple)
 	// addSeen adds to seen the versions that the local value of f represents.
-	addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base)
+	addSeen(p *FieldPlanner, f crdt.Field, seen map[crdt.Field]crdt.Base)
 }
 
 type (
@@ -99,12 +99,12 @@ func RankOf(p *pact.Pact, key crdt.Key, v value.Value) Rank {
 }
 
 // isRanked reports whether the values of f have other ranks than RankByTime.
-func isRanked(p *Planner, f crdt.Field) bool {
+func isRanked(p *FieldPlanner, f crdt.Field) bool {
 	return KindOf(p.Pact, f).rank(value.Null()) != RankByTime
 }
 
 // prevails reports whether local values of f convert to a value that prevails.
-func prevails(p *Planner, f crdt.Field, local model.Tuple) bool {
+func prevails(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	if !isRanked(p, f) {
 		return false
 	}
@@ -113,7 +113,7 @@ func prevails(p *Planner, f crdt.Field, local model.Tuple) bool {
 }
 
 // pactPrevails reports whether the version in r has a value that prevails.
-func pactPrevails(p *Planner, r *Register) bool {
+func pactPrevails(p *FieldPlanner, r *Register) bool {
 	val, ok := r.readable()
 	return ok && RankOf(p.Pact, r.Op.Key, val) == RankPrevails
 }

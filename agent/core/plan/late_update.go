@@ -15,7 +15,7 @@ import (
 
 // writerOf returns the update among writes that sets f to observed, or nil. An exact match is
 // preferred, and then the first one. Elements of writes may be nil.
-func writerOf(p *Planner, f crdt.Field, observed model.Tuple, writes ...*Intent) (match *Intent) {
+func writerOf(p *FieldPlanner, f crdt.Field, observed model.Tuple, writes ...*Intent) (match *Intent) {
 	for _, in := range writes {
 		if !in.Updates(f) {
 			continue
@@ -32,26 +32,26 @@ func writerOf(p *Planner, f crdt.Field, observed model.Tuple, writes ...*Intent)
 }
 
 // unconfirmedUpdate returns the oldest unconfirmed update of f, or nil.
-func unconfirmedUpdate(p *Planner, f crdt.Field) *Intent {
+func unconfirmedUpdate(p *FieldPlanner, f crdt.Field) *Intent {
 	return lists.Find(p.Unconfirmed(), func(in *Intent) bool { return in.Updates(f) })
 }
 
 // newChanges returns the history since the record was last captured. ok is false if the
 // history does not have all changes of locals in that time.
-func newChanges(p *Planner, locals []string) (changes []connectors.Change, ok bool) {
+func newChanges(p *FieldPlanner, locals []string) (changes []connectors.Change, ok bool) {
 	return changesAfter(p, p.Shadow.HistoryID, locals)
 }
 
 // changesAfter is newChanges for the time since the history entry mark, or since the record's creation if
 // mark is empty.
-func changesAfter(p *Planner, mark string, locals []string) (changes []connectors.Change, ok bool) {
+func changesAfter(p *FieldPlanner, mark string, locals []string) (changes []connectors.Change, ok bool) {
 	at := indexOfMark(p.Rec.History, mark)
 	return p.Rec.History[at+1:], p.HasHistory(locals) && (at >= 0 || mark == "")
 }
 
 // saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
 // visible. except lists fields that count as not visible in any case.
-func saveUnconfirmedUpdate(p *Planner, in *Intent, except []crdt.Field) {
+func saveUnconfirmedUpdate(p *FieldPlanner, in *Intent, except []crdt.Field) {
 	late := *in
 	late.Fields = in.Fields.Clone()
 	late.Fields.DeleteFunc(func(f crdt.Field, w FieldWrite) bool {
@@ -78,12 +78,12 @@ type LateUpdates struct {
 
 // DetectLateUpdates looks for the effects of unconfirmed updates. in is the record's open write, or nil.
 // It precedes [Confirm] for that write.
-func DetectLateUpdates(p *Planner, in *Intent) (found LateUpdates) {
+func DetectLateUpdates(p *FieldPlanner, in *Intent) (found LateUpdates) {
 	updates := in != nil && in.Kind == connectors.WriteUpdate && !in.AppliesDelete()
 	if in != nil && in.AwaitsDriver() || len(p.Unconfirmed()) == 0 && !(updates && in.Ambiguous()) {
 		return found
 	}
-	beginFields(p)
+	p = newPass(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		if unconfirmedUpdate(p, f) == nil || !KindOf(p.Pact, f).Versioned() || p.Shadow.Field(f).Observed == "" {
 			continue
@@ -99,7 +99,7 @@ func DetectLateUpdates(p *Planner, in *Intent) (found LateUpdates) {
 	if updates && in.Ambiguous() {
 		saveUnconfirmedUpdate(p, in, found.Overwritten)
 	}
-	found.Replaced = p.replaced
+	found.Replaced = p.pass.replaced
 	return found
 }
 
@@ -135,7 +135,7 @@ func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
 
 // captureLateByHistory reports whether the history has a change of f by the agent's account that
 // the open write does not explain. If so, it captures the edits that were overwritten.
-func captureLateByHistory(p *Planner, in *Intent, f crdt.Field) bool {
+func captureLateByHistory(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 	locals, observed := p.Locals(f), p.Shadow.Field(f).Observed.Tuple()
 	changes, _ := newChanges(p, locals)
 	runs := ownWrites(changes, locals)
@@ -168,7 +168,7 @@ func captureLateByHistory(p *Planner, in *Intent, f crdt.Field) bool {
 
 // captureLateByValue reports whether f has the value of an unconfirmed update instead of the one
 // that the open write sets. Capture then decides the field.
-func captureLateByValue(p *Planner, in *Intent, f crdt.Field) bool {
+func captureLateByValue(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 	observed, complete := p.Observed(f)
 	if !complete || !in.Updates(f) {
 		return false
@@ -180,13 +180,13 @@ func captureLateByValue(p *Planner, in *Intent, f crdt.Field) bool {
 	if in.State != IntentDone {
 		return !model.EqualTuple(observed, w.Before)
 	}
-	recordReadBack(p, f, w, model.Overlay(w.Before, w.Writes), systemNow(p))
+	recordReadBack(p, f, w, model.Overlay(w.Before, w.Writes), p.systemNow())
 	return true
 }
 
 // lateWriterOf returns the unconfirmed update that has the observed value of a changed field, or
 // nil. If the field has a history, captureLateByHistory has already decided.
-func lateWriterOf(p *Planner, f crdt.Field, observed model.Tuple) *Intent {
+func lateWriterOf(p *FieldPlanner, f crdt.Field, observed model.Tuple) *Intent {
 	if _, ok := newChanges(p, p.Locals(f)); ok || p.Shadow.Field(f).Observed == "" {
 		return nil // Observed is empty after the hold was released
 	}
@@ -194,7 +194,7 @@ func lateWriterOf(p *Planner, f crdt.Field, observed model.Tuple) *Intent {
 }
 
 // holdLateValue holds a value that either a user or the unconfirmed update late has set.
-func holdLateValue(p *Planner, f crdt.Field, late *Intent) {
+func holdLateValue(p *FieldPlanner, f crdt.Field, late *Intent) {
 	// The next read must find the write again, or it would send the value as an edit.
 	next := *late
 	next.Revision, next.SinceMillis = "", p.Now
@@ -204,8 +204,8 @@ func holdLateValue(p *Planner, f crdt.Field, late *Intent) {
 }
 
 // removeLateField removes a field that took effect from an unconfirmed update.
-func removeLateField(p *Planner, late *Intent, f crdt.Field) {
-	ReportLateWrite(p, p.Shadow.ID, f, "a write that had timed out took effect")
+func removeLateField(p *FieldPlanner, late *Intent, f crdt.Field) {
+	ReportLateWrite(p.Planner, p.Shadow.ID, f, "a write that had timed out took effect")
 	next := *late
 	next.Fields = late.Fields.Clone()
 	next.Fields.Delete(f)

@@ -14,10 +14,10 @@ import (
 // record is revived when a new local record has its natural key.
 
 // Share emits the fields of a local record that the pact does not have yet.
-func Share(p *Planner) {
-	beginFields(p)
+func Share(p *FieldPlanner) {
+	p = newPass(p)
 	b, unsent := p.Sys.Binding, shadow.UnsharedDefault
-	if p.Local.Adoption.State != shadow.FormerNone { // its copy may have other values
+	if p.FormerLink.State != shadow.FormerNone { // its copy may have other values
 		unsent = shadow.UnsharedInitial
 	}
 	for _, f := range b.Fields() {
@@ -35,7 +35,7 @@ func Share(p *Planner) {
 	}
 }
 
-func (scalar) share(p *Planner, f crdt.Field, observed model.Tuple) {
+func (scalar) share(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	val, problem := outgoingValue(p, f, observed)
 	existing := desiredRegister(p, f)
 	when := func() EditTime {
@@ -65,8 +65,8 @@ func (scalar) share(p *Planner, f crdt.Field, observed model.Tuple) {
 
 // EmitRevived emits the fields of a local record that revives a deleted one, including empty ones,
 // on top of their last versions. Counters go through initial sync instead.
-func EmitRevived(p *Planner) {
-	beginFields(p)
+func EmitRevived(p *FieldPlanner) {
+	p = newPass(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		observed, ok := p.Observed(f)
 		if !ok || !sendsField(p, f) || !KindOf(p.Pact, f).Versioned() {
@@ -76,7 +76,7 @@ func EmitRevived(p *Planner) {
 	}
 }
 
-func emitRevivedField(p *Planner, f crdt.Field, observed model.Tuple) {
+func emitRevivedField(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	val, problem := p.Sys.Binding.Get(f, observed)
 	if problem != nil {
 		holdProblem(p, f, problem)
@@ -91,7 +91,7 @@ func emitRevivedField(p *Planner, f crdt.Field, observed model.Tuple) {
 }
 
 // emitInitialValue emits one field of a new or revived record.
-func emitInitialValue(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, base editBase) {
+func emitInitialValue(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, base editBase) {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok {
 		holdLocalEdit(p, f, pact.ReasonField, "the sync has no such field", false)
@@ -111,41 +111,50 @@ func emitInitialValue(p *Planner, f crdt.Field, observed model.Tuple, val value.
 
 // Create returns the fields with which the shared record p.ID is created, or none if the create must wait. It holds the fields that
 // cannot be written.
-func Create(p *Planner) (write shadow.SortedMap[crdt.Field, FieldWrite]) {
-	beginFields(p)
-	p.Unlinked(func() {
-		b := p.Sys.Binding
-		if !slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return b.Receives(f) && KindOf(p.Pact, f).create(p, f) }) {
-			write = p.write
-		}
-	})
+func Create(p *FieldPlanner) (write FieldWrites) {
+	p = newPass(p)
+	p.Unlinked(func() { write = createFields(p) })
 	return write
 }
 
-func (scalar) create(p *Planner, f crdt.Field) (wait bool) {
+func createFields(p *FieldPlanner) (write FieldWrites) {
+	write.Grow(len(p.Sys.Binding.Fields()))
+	for _, f := range p.Sys.Binding.Fields() {
+		if !p.Sys.Binding.Receives(f) {
+			continue
+		}
+		w, wait := KindOf(p.Pact, f).create(p, f)
+		if wait {
+			return FieldWrites{}
+		}
+		if len(w.Writes) > 0 {
+			write.Set(f, w)
+		}
+	}
+	return write
+}
+
+func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok {
-		return false
+		return w, false
 	}
 	r := sourceRegister(p, f)
 	h, held := fieldHold(p, f)
 	if h.Code == model.CodeDeferred {
-		return false
+		return w, false
 	}
 	required := field.Required && !field.Type.IsRef() // refs.DeferCreate waits for references
 	if r.IsZero() {
 		onlyWriter := len(field.Writers) == 1 && field.Writers[0] == p.Config.Site
 		if required || onlyWriter || field.Type.IsSet() {
-			return required
+			return w, required
 		}
 		writes := nullWrites(p, f)
 		if intro := withIntro(p, f, value.Null()); !intro.IsNull() {
 			writes, _ = put(p, f, intro, nil) // with a problem, the copy has no intro
 		}
-		if len(writes) > 0 {
-			p.write.Set(f, FieldWrite{Writes: writes})
-		}
-		return false
+		return FieldWrite{Writes: writes}, false
 	}
 	var writes model.Tuple
 	val, problem := r.Value, r.Problem
@@ -154,8 +163,7 @@ func (scalar) create(p *Planner, f crdt.Field) (wait bool) {
 		writes, problem = put(p, f, val, nil)
 	}
 	if problem != nil && problem.UnknownPerson || isUnknownPerson(&h, r.Op.ID()) {
-		planFallbackInCreate(p, f, r, &h, problem)
-		return false
+		return planFallbackInCreate(p, f, r, &h, problem), false
 	}
 	if problem == nil && held && h.Version == r.Op.ID() && !h.IsRefusal() && blocksVersion(p, &h, h.Version) {
 		problem = &model.Problem{Code: h.Code, Message: h.Message, Keep: h.Quiet}
@@ -163,21 +171,20 @@ func (scalar) create(p *Planner, f crdt.Field) (wait bool) {
 	if problem != nil {
 		// Without an exact value, its column would get a default or an empty value.
 		holdIncoming(p, f, r.Op.ID(), problem)
-		return required || field.Exact
+		return w, required || field.Exact
 	}
 	if val.IsNull() && !isDerived(p, f) {
 		writes = nullWrites(p, f)
 	}
 	if len(writes) == 0 || p.Sys.Binding.UsesTransitions(f) { // transitions start from the system's initial status
-		return false
+		return w, false
 	}
-	addToCreate(p, f, writes, r)
-	return false
+	return writeInCreate(p, f, writes, r), false
 }
 
 // nullWrites returns the nulls that a create must write for an empty field, because its columns would
 // otherwise get their defaults. A value under on_create takes precedence.
-func nullWrites(p *Planner, f crdt.Field) model.Tuple {
+func nullWrites(p *FieldPlanner, f crdt.Field) model.Tuple {
 	writes, _ := p.Sys.Binding.Put(f, value.Null(), nil) // with a problem, the field is left out
 	return slices.DeleteFunc(writes, func(l shadow.Local) bool {
 		_, isFixed := p.Sys.Binding.OnCreate()[l.Name]
@@ -185,21 +192,19 @@ func nullWrites(p *Planner, f crdt.Field) model.Tuple {
 	})
 }
 
-// addToCreate adds the local values of the version in r to a create.
-func addToCreate(p *Planner, f crdt.Field, writes model.Tuple, r *Register) {
+// writeInCreate returns the part of a create that writes the local values of the version in r. It is empty for a field that depends
+// on a status with transitions, such as a resolution: [Update] writes both afterward.
+func writeInCreate(p *FieldPlanner, f crdt.Field, writes model.Tuple, r *Register) FieldWrite {
 	if status := statusOf(p, f); status != "" && p.Sys.Binding.UsesTransitions(status) {
-		return // Update writes both
+		return FieldWrite{}
 	}
-	if p.write.Len() == 0 {
-		p.write.Grow(len(p.Sys.Binding.Fields()))
-	}
-	p.write.Set(f, FieldWrite{Writes: withDependents(p, f, writes), Version: p.VersionOf(&r.Register)})
+	return FieldWrite{Writes: withDependents(p, f, writes), Version: p.VersionOf(&r.Register)}
 }
 
 // confirmUnsetFields initializes the shadow of the fields that a create did not set. Values that
 // the system filled in are not edits, except for the record's number and URL, which capture emits,
 // those that setBySystem describes, and paired ones. A backfill sends none of those. A replica gets all values.
-func confirmUnsetFields(p *Planner, in *Intent) {
+func confirmUnsetFields(p *FieldPlanner, in *Intent) {
 	past := backfilledUntil(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		if isWriting(in, f) || !KindOf(p.Pact, f).Versioned() || p.Sys.Binding.UsesNumberOrURL(f) {
@@ -253,7 +258,7 @@ func confirmUnsetFields(p *Planner, in *Intent) {
 // baseOfUnsetField returns the base of a value in a field that a create left out. A new row shows the pact's null in such
 // a column, so filling it is no conflict. Nor is replacing a value of on_create that the pact has too. Other fields may have
 // shown a default.
-func baseOfUnsetField(p *Planner, f crdt.Field) editBase {
+func baseOfUnsetField(p *FieldPlanner, f crdt.Field) editBase {
 	r := desiredRegister(p, f)
 	if initial, ok := model.TupleOf(p.Sys.Binding.OnCreate(), p.Locals(f)); ok && mapsTo(p, f, initial, r) {
 		return editBase{version: p.VersionOf(&r.Register)}
@@ -266,15 +271,15 @@ func baseOfUnsetField(p *Planner, f crdt.Field) editBase {
 
 // AdoptCreated fills the shadow of a record that was deleted before the create in was read back. The user who
 // deleted it saw the versions that the create wrote.
-func AdoptCreated(p *Planner, in *Intent) {
-	beginFields(p)
+func AdoptCreated(p *FieldPlanner, in *Intent) {
+	p = newPass(p)
 	for f, w := range in.Fields.All() {
 		setSynced(p, f, w.Writes, w.Version)
 	}
 }
 
 // SeenVersions returns the version of each register that a deleted local record last had. The plan has only needs.
-func SeenVersions(p *Planner) map[crdt.Field]crdt.Base {
+func SeenVersions(p *FieldPlanner) map[crdt.Field]crdt.Base {
 	seen := map[crdt.Field]crdt.Base{}
 	for f, sh := range p.Shadow.Fields.All() {
 		// A counter adds the current versions of its registers. The shadow has only those that were sent from here.
@@ -290,7 +295,7 @@ func SeenVersions(p *Planner) map[crdt.Field]crdt.Base {
 
 // addUnwrittenNulls adds to seen the empty values of the fields that were never read. A create leaves
 // those out.
-func addUnwrittenNulls(p *Planner, seen map[crdt.Field]crdt.Base) {
+func addUnwrittenNulls(p *FieldPlanner, seen map[crdt.Field]crdt.Base) {
 	for _, f := range p.Sys.Binding.Fields() {
 		if p.Shadow.Fields.Has(f) {
 			continue
@@ -302,12 +307,12 @@ func addUnwrittenNulls(p *Planner, seen map[crdt.Field]crdt.Base) {
 	}
 }
 
-func (scalar) addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
+func (scalar) addSeen(p *FieldPlanner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
 	seen[f] = sharedRegisters(p).WithOrigin(f, p.Shadow.Field(f).Version).Base()
 }
 
 // recoverSeen adds to seen the versions that a deleted record had according to its checkpoint.
-func recoverSeen(p *Planner, seen map[crdt.Field]crdt.Base) {
+func recoverSeen(p *FieldPlanner, seen map[crdt.Field]crdt.Base) {
 	if p.Shadow.Generation >= p.Self.Generation {
 		return
 	}

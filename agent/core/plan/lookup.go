@@ -24,19 +24,12 @@ func (s *Facts) Record(id crdt.RecordID) *Record {
 
 // AddRecord returns the element of Records for an ID, and whether it had to be added.
 func (s *Facts) AddRecord(id crdt.RecordID) (_ *Record, added bool) {
-	if s.last != nil && s.lastID == id {
-		return s.last, false
+	if r := s.Records[id]; r != nil {
+		return r, false
 	}
-	if s.last, s.lastID = s.Records[id], id; s.last != nil {
-		return s.last, false
-	}
-	if len(s.Records) == 0 {
-		s.last, s.first.Registers = &s.first, s.firstRegisters[:0]
-	} else {
-		s.last = new(Record)
-	}
-	s.Records[id] = s.last
-	return s.last, true
+	r := new(Record)
+	SetInMap(&s.Records, id, r)
+	return r, true
 }
 
 // edit is Record for a caller that changes the result.

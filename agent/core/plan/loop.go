@@ -27,7 +27,7 @@ type Loop = agentv1.SyncLoop
 
 // detectLoop counts a local edit of f if it is a reaction to the agent's write, and holds the tenth in a row. The
 // hold lasts until the field changes again or an operator resolves it. One slower edit resets the count.
-func detectLoop(p *Planner, f crdt.Field, observed model.Tuple, when EditTime) (held bool) {
+func detectLoop(p *FieldPlanner, f crdt.Field, observed model.Tuple, when EditTime) (held bool) {
 	if p.Sys.Capabilities.Table {
 		return stopIfRowLoops(p, f, observed)
 	}
@@ -38,7 +38,7 @@ func detectLoop(p *Planner, f crdt.Field, observed model.Tuple, when EditTime) (
 	s, digest := p.Loops[f], observed.Digest()
 	_, hasHold := fieldHold(p, f)
 	// An unexplained read-back is a reaction even if a debounce delayed its capture.
-	reaction := cmp.Or(model.Millis(when.At), systemNow(p))-sh.WroteMillis <= maxLoopDelay.Milliseconds() || digest == sh.EchoObserved
+	reaction := cmp.Or(model.Millis(when.At), p.systemNow())-sh.WroteMillis <= maxLoopDelay.Milliseconds() || digest == sh.EchoObserved
 	switch {
 	case s != nil && crdt.Stamp(s.Written) == sh.Version.Stamp && (hasHold || reaction): // already counted
 	case reaction:
@@ -70,7 +70,7 @@ func nextRound(prev *Loop, written crdt.Stamp, digest string) *Loop {
 	return s
 }
 
-func setLoop(p *Planner, f crdt.Field, l *Loop) {
+func setLoop(p *FieldPlanner, f crdt.Field, l *Loop) {
 	SetInMap(&p.Loops, f, l)
 	p.Do(SetLoop{f, l})
 }

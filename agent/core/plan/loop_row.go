@@ -107,20 +107,20 @@ func continuePause(prev *Loop, e rowEdit) (*Loop, loopAction) {
 }
 
 // stopIfRowLoops is detectLoop for an edit of f in a table. The first edit of a read decides for all.
-func stopIfRowLoops(p *Planner, f crdt.Field, observed model.Tuple) (stopped bool) {
-	if p.rowLoop == "" {
+func stopIfRowLoops(p *FieldPlanner, f crdt.Field, observed model.Tuple) (stopped bool) {
+	if p.pass.rowLoop == "" {
 		prev := p.Loops[""]
 		var next *Loop
-		if next, p.rowLoop = advanceRowLoop(prev, inspectRowEdit(p, prev)); next != prev {
+		if next, p.pass.rowLoop = advanceRowLoop(prev, inspectRowEdit(p, prev)); next != prev {
 			setLoop(p, "", next)
 		}
-		if p.rowLoop == loopDelay {
+		if p.pass.rowLoop == loopDelay {
 			p.WaitUntil(next.PausedMillis+next.PauseMillis, "an edit is delayed briefly, to tell a busy row from a sync loop")
 		}
 	}
-	switch p.rowLoop {
+	switch p.pass.rowLoop {
 	case loopDelay:
-		p.unsettled.Debounced = append(p.unsettled.Debounced, f)
+		p.pass.unsettled.Debounced = append(p.pass.unsettled.Debounced, f)
 		if d := p.Shadow.Field(f).Debounce; !model.IsCounter(p.Pact, f) && (d == nil || d.Digest != observed.Digest()) {
 			editField(p, f).Debounce = &shadow.Debounce{
 				Digest: observed.Digest(), SeenMillis: p.Now, BeforeMillis: p.Shadow.Updated, UpdatedMillis: model.Millis(p.Rec.Updated),
@@ -131,16 +131,16 @@ func stopIfRowLoops(p *Planner, f crdt.Field, observed model.Tuple) (stopped boo
 			"this row changed right after each of the last %d writes and at no other time, which looks like a sync loop; edit the row or retry to resume",
 			lastRowRound), false)
 	}
-	return p.rowLoop != loopSend
+	return p.pass.rowLoop != loopSend
 }
 
 // inspectRowEdit gathers the facts about the edits of a row whose state is prev.
-func inspectRowEdit(p *Planner, prev *Loop) rowEdit {
+func inspectRowEdit(p *FieldPlanner, prev *Loop) rowEdit {
 	e, fields := rowEdit{nowMillis: p.Now}, p.Sys.Binding.Fields()
 	for _, f := range fields {
 		e.wroteMillis = max(e.wroteMillis, p.Shadow.Field(f).WroteMillis)
 	}
-	e.delayMillis = cmp.Or(model.Millis(p.Rec.Updated), systemNow(p)) - e.wroteMillis
+	e.delayMillis = cmp.Or(model.Millis(p.Rec.Updated), p.systemNow()) - e.wroteMillis
 	if prev.GetCount()+1 < firstPauseRound { // the rest is not needed yet
 		return e
 	}

@@ -15,7 +15,7 @@ import (
 //
 // The merge is needed even if the system had the whole value, because the edit may have pushed the end
 // of a text over the system's length limit.
-func mergeLossyEdit(p *Planner, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
+func mergeLossyEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
 	sh, val, had := p.Shadow.Fields.Get(f), c.val, c.wanted
 	if m, ok := mergerOf(p, f); ok && sh.Observed != "" && isRanked(p, f) {
 		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed) // a cleared opt-out is an opt-in, whatever the pact has now
@@ -36,7 +36,7 @@ func mergeLossyEdit(p *Planner, f crdt.Field, observed model.Tuple, c *change) (
 }
 
 // mergerOf returns the binding if it merges edits of f. References are never merged.
-func mergerOf(p *Planner, f crdt.Field) (model.Merger, bool) {
+func mergerOf(p *FieldPlanner, f crdt.Field) (model.Merger, bool) {
 	m, ok := p.Sys.Binding.(model.Merger)
 	field, known := p.Pact.FieldForRegister(f)
 	return m, ok && (!known || len(field.Refs()) == 0)
@@ -47,19 +47,19 @@ func mergerOf(p *Planner, f crdt.Field) (model.Merger, bool) {
 const MinTruncatedBytes = 32
 
 // truncaterOf returns the binding for the record, if it is a Truncater.
-func truncaterOf(p *Planner) (model.Truncater, bool) {
+func truncaterOf(p *FieldPlanner) (model.Truncater, bool) {
 	truncater, ok := model.ForRecord(p.BindingOf(p.System), p.Rec).(model.Truncater)
 	return truncater, ok
 }
 
 // isTruncationOf reports whether observed is the text full without its end.
-func isTruncationOf(p *Planner, f crdt.Field, full value.Value, observed model.Tuple) bool {
+func isTruncationOf(p *FieldPlanner, f crdt.Field, full value.Value, observed model.Tuple) bool {
 	truncater, ok := truncaterOf(p)
 	return ok && truncater.Truncated(f, full, observed)
 }
 
 // truncatedBySystem reports whether the system truncated the text that was written.
-func truncatedBySystem(p *Planner, f crdt.Field, written, observed model.Tuple) bool {
+func truncatedBySystem(p *FieldPlanner, f crdt.Field, written, observed model.Tuple) bool {
 	locals := p.Locals(f)
 	if len(locals) != 1 || len(observed.Get(locals[0]).AsText()) < MinTruncatedBytes {
 		return false
@@ -70,7 +70,7 @@ func truncatedBySystem(p *Planner, f crdt.Field, written, observed model.Tuple) 
 
 // storedBeforeEdit returns what the system stored of a write that a user has edited since: the
 // truncated text if the history has one, and otherwise written.
-func storedBeforeEdit(p *Planner, f crdt.Field, written model.Tuple) model.Tuple {
+func storedBeforeEdit(p *FieldPlanner, f crdt.Field, written model.Tuple) model.Tuple {
 	locals := p.Locals(f)
 	stored := InitialValues(p.Rec.History, locals, written)
 	for _, c := range p.Rec.History {
@@ -87,7 +87,7 @@ func storedBeforeEdit(p *Planner, f crdt.Field, written model.Tuple) model.Tuple
 // restoreTruncatedEnd returns the value of a local text whose base version is unknown or no longer
 // stored. If the current version exceeds the system's declared limit, no user there has seen its
 // end, which is therefore kept. Otherwise the result is val.
-func restoreTruncatedEnd(p *Planner, f crdt.Field, observed model.Tuple, val value.Value) value.Value {
+func restoreTruncatedEnd(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value) value.Value {
 	truncater, ok := truncaterOf(p)
 	if !ok || val.Kind() != value.KindText {
 		return val
@@ -116,7 +116,7 @@ func restoreTruncatedEnd(p *Planner, f crdt.Field, observed model.Tuple, val val
 
 // emitClipped sends the start of a required text that exceeds the pact's max, so that other sites
 // can create the record. The field itself stays held.
-func emitClipped(p *Planner, f crdt.Field, observed model.Tuple, when EditTime) {
+func emitClipped(p *FieldPlanner, f crdt.Field, observed model.Tuple, when EditTime) {
 	truncater, ok := truncaterOf(p)
 	if !ok || !p.PactField(f).Required || slices.Contains(p.Pact.Key, f) {
 		return

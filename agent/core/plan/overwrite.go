@@ -11,7 +11,7 @@ import (
 
 // keepUnshared stores the local values that a write of f is about to replace, unless they are shared.
 // observed holds the values of f, and writes may have further fields.
-func keepUnshared(p *Planner, f crdt.Field, observed, writes model.Tuple) {
+func keepUnshared(p *FieldPlanner, f crdt.Field, observed, writes model.Tuple) {
 	others := model.Tuple{}
 	for name := range writes.All() {
 		if old := p.Rec.Fields[name]; !slices.Contains(p.Locals(f), name) && !model.TrimTextValue(old).IsNull() {
@@ -35,7 +35,7 @@ func keepUnshared(p *Planner, f crdt.Field, observed, writes model.Tuple) {
 }
 
 // keepOverwritten stores local values of f that the agent overwrites, so that they can be restored.
-func keepOverwritten(p *Planner, f crdt.Field, local model.Tuple, why shadow.Unshared) {
+func keepOverwritten(p *FieldPlanner, f crdt.Field, local model.Tuple, why shadow.Unshared) {
 	if p.Sys.Role == model.RoleTracker && isStatus(p, f) { // its team moves an issue along until the source is closed
 		why = shadow.UnsharedFollower
 	}
@@ -50,7 +50,7 @@ func keepOverwritten(p *Planner, f crdt.Field, local model.Tuple, why shadow.Uns
 }
 
 // keepReplaced keeps a shared value of f that the initial sync gives up without a conflict, unless it is empty.
-func keepReplaced(p *Planner, f crdt.Field, v value.Value) {
+func keepReplaced(p *FieldPlanner, f crdt.Field, v value.Value) {
 	if v.IsNull() {
 		return
 	}
@@ -60,7 +60,7 @@ func keepReplaced(p *Planner, f crdt.Field, v value.Value) {
 
 // setFirstValue initializes the shadow of a field whose first local values are not sent. why applies
 // unless they are empty.
-func setFirstValue(p *Planner, f crdt.Field, observed model.Tuple, why shadow.Unshared) {
+func setFirstValue(p *FieldPlanner, f crdt.Field, observed model.Tuple, why shadow.Unshared) {
 	if val, problem := p.Sys.Binding.Get(f, observed); isEmpty(observed) || problem == nil && val.IsNull() {
 		why = ""
 	}

@@ -16,13 +16,13 @@ import (
 // the receiver has not written yet, and to all records if the rule says so.
 
 // enumBinding returns the binding of the planner's system, or false if that has no tables.
-func enumBinding(p *Planner) (model.EnumBinding, bool) {
+func enumBinding(p *FieldPlanner) (model.EnumBinding, bool) {
 	b, ok := p.BindingOf(p.System).(model.EnumBinding)
 	return b, ok
 }
 
 // pairOf returns [model.EnumBinding.Paired] for local values of f.
-func pairOf(p *Planner, f crdt.Field, local model.Tuple) (listed value.Value, ok bool) {
+func pairOf(p *FieldPlanner, f crdt.Field, local model.Tuple) (listed value.Value, ok bool) {
 	if b, ok := enumBinding(p); ok {
 		return b.Paired(f, local)
 	}
@@ -31,7 +31,7 @@ func pairOf(p *Planner, f crdt.Field, local model.Tuple) (listed value.Value, ok
 
 // changesPair reports whether f has changed to or from a value that is paired directly. A value that the binding no
 // longer knows may be a former name of the new one.
-func changesPair(p *Planner, f crdt.Field, before, after model.Tuple) bool {
+func changesPair(p *FieldPlanner, f crdt.Field, before, after model.Tuple) bool {
 	_, was := pairOf(p, f, before)
 	_, is := pairOf(p, f, after)
 	return (was || is && len(meaningsOf(p, f, before)) > 0) && !model.EqualTuple(before, after)
@@ -39,7 +39,7 @@ func changesPair(p *Planner, f crdt.Field, before, after model.Tuple) bool {
 
 // isPairAwaited reports whether local is paired, and another system has yet to write f. The source then repeats its
 // value, because the receiver would write the counterpart of the general one, such as "resolved" for a rejected issue.
-func isPairAwaited(p *Planner, f crdt.Field, local model.Tuple) bool {
+func isPairAwaited(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	own := p.Shadow.Field(f)
 	for system, other := range p.Counterparts {
 		has := other.Fields.Get(f).Version.ID
@@ -52,7 +52,7 @@ func isPairAwaited(p *Planner, f crdt.Field, local model.Tuple) bool {
 }
 
 // awaitsPair reports whether the system only now begins to sync f, and the source is about to repeat the value in r.
-func awaitsPair(p *Planner, f crdt.Field, r *Register) bool {
+func awaitsPair(p *FieldPlanner, f crdt.Field, r *Register) bool {
 	for system, other := range p.Counterparts {
 		b, sent := p.BindingOf(system), other.Fields.Get(f)
 		enum, ok := b.(model.EnumBinding)
@@ -70,7 +70,7 @@ func awaitsPair(p *Planner, f crdt.Field, r *Register) bool {
 // standsForVersion is like standsFor for the readable version in r, with one exception. If that version is a paired status
 // that the agent has yet to write, only the status that the agent would write stands for it. For example, a ticket that
 // has just moved to In Progress still lacks the other system's On Hold, although both mean "in progress".
-func standsForVersion(p *Planner, f crdt.Field, local model.Tuple, r *Register) bool {
+func standsForVersion(p *FieldPlanner, f crdt.Field, local model.Tuple, r *Register) bool {
 	if !standsFor(p, f, local, r.Value) {
 		return false
 	}
@@ -79,25 +79,25 @@ func standsForVersion(p *Planner, f crdt.Field, local model.Tuple, r *Register) 
 	return !awaitsWrite || !isOwnValue(p, f, r.Value) || needsNoWrite(p, f, r.Value, local)
 }
 
-func isOwnValue(p *Planner, f crdt.Field, v value.Value) bool {
+func isOwnValue(p *FieldPlanner, f crdt.Field, v value.Value) bool {
 	_, ok := p.PactField(f).OwnValue(v.AsText())
 	return ok
 }
 
-func reappliesPairs(p *Planner, f crdt.Field) bool {
+func reappliesPairs(p *FieldPlanner, f crdt.Field) bool {
 	b, ok := enumBinding(p)
 	return ok && b.ReappliesPairs(f)
 }
 
 // rewritesPair reports whether a new rule of f replaces the value that the agent has written for wanted.
-func rewritesPair(p *Planner, f crdt.Field, observed model.Tuple, wanted value.Value) bool {
+func rewritesPair(p *FieldPlanner, f crdt.Field, observed model.Tuple, wanted value.Value) bool {
 	isAgents := p.Shadow.Field(f).WroteMillis > 0 && (!p.HasHistory(p.Locals(f)) || writtenByAgent(p, f))
 	return reappliesPairs(p, f) && isAgents && isOwnValue(p, f, wanted) && !needsNoWrite(p, f, wanted, observed)
 }
 
 // resendsPair reports whether the source sends f again under a new rule. It does so only if another system still has
 // the value that the agent has written for wanted, so that no person's choice is replaced.
-func resendsPair(p *Planner, f crdt.Field, observed model.Tuple, wanted value.Value) bool {
+func resendsPair(p *FieldPlanner, f crdt.Field, observed model.Tuple, wanted value.Value) bool {
 	own := p.Shadow.Field(f)
 	if _, paired := pairOf(p, f, observed); !paired || own.WroteMillis > 0 || !reappliesPairs(p, f) {
 		return false
@@ -116,7 +116,7 @@ func resendsPair(p *Planner, f crdt.Field, observed model.Tuple, wanted value.Va
 }
 
 // formerNames returns [model.EnumBinding.FormerNames].
-func formerNames(p *Planner, local model.Tuple) []model.Tuple {
+func formerNames(p *FieldPlanner, local model.Tuple) []model.Tuple {
 	if b, ok := enumBinding(p); ok {
 		return b.FormerNames(local)
 	}
@@ -124,7 +124,7 @@ func formerNames(p *Planner, local model.Tuple) []model.Tuple {
 }
 
 // followRenamedValue gives the shadow of f the new name of its value, so that a rename is no edit.
-func followRenamedValue(p *Planner, f crdt.Field) {
+func followRenamedValue(p *FieldPlanner, f crdt.Field) {
 	observed, ok := p.Observed(f)
 	if ok && slices.ContainsFunc(formerNames(p, observed), p.Shadow.Field(f).Observed.Equal) {
 		editField(p, f).Observed = shadow.ValuesOf(observed)
@@ -133,6 +133,6 @@ func followRenamedValue(p *Planner, f crdt.Field) {
 
 // convertedBeforeRename reports whether local values of f converted to v under their former names. A shared text that
 // quotes a status keeps the former name until the next change.
-func convertedBeforeRename(p *Planner, f crdt.Field, local model.Tuple, v value.Value) bool {
+func convertedBeforeRename(p *FieldPlanner, f crdt.Field, local model.Tuple, v value.Value) bool {
 	return slices.ContainsFunc(formerNames(p, local), func(former model.Tuple) bool { return convertsTo(p, f, former, v) })
 }

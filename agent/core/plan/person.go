@@ -24,12 +24,12 @@ import (
 // codeUnidentified marks, in the journal, a local person who cannot be sent.
 const codeUnidentified = "person.unidentified"
 
-func isPerson(p *Planner, f crdt.Field) bool {
+func isPerson(p *FieldPlanner, f crdt.Field) bool {
 	return p.PactField(f).Type == pact.TypePerson
 }
 
 // isUnidentified reports whether local has a person whom the binding cannot map, and keeps to this site.
-func isUnidentified(p *Planner, f crdt.Field, local model.Tuple) bool {
+func isUnidentified(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	if !isPerson(p, f) {
 		return false
 	}
@@ -43,7 +43,7 @@ func isUnknownPerson(h *model.Hold, version crdt.OpID) bool {
 }
 
 // personPolicy returns the policy of a person field in a system.
-func personPolicy(p *Planner, f crdt.Field) model.PersonPolicy {
+func personPolicy(p *FieldPlanner, f crdt.Field) model.PersonPolicy {
 	if b, ok := p.BindingOf(p.System).(model.PersonBinding); ok {
 		return b.PersonPolicy(f)
 	}
@@ -51,7 +51,7 @@ func personPolicy(p *Planner, f crdt.Field) model.PersonPolicy {
 }
 
 // putUser returns the write that assigns a local user, or nil if the binding forbids that.
-func putUser(p *Planner, f crdt.Field, user string, local map[string]value.Value) model.Tuple {
+func putUser(p *FieldPlanner, f crdt.Field, user string, local map[string]value.Value) model.Tuple {
 	b, ok := p.BindingOf(p.System).(model.PersonBinding)
 	if !ok {
 		return nil
@@ -61,7 +61,7 @@ func putUser(p *Planner, f crdt.Field, user string, local map[string]value.Value
 }
 
 // setPersonState sets [shadow.Field.Person] and [shadow.Field.PartnerHasOwn].
-func setPersonState(p *Planner, f crdt.Field, state shadow.PersonState, partnerHasOwn bool) {
+func setPersonState(p *FieldPlanner, f crdt.Field, state shadow.PersonState, partnerHasOwn bool) {
 	sh := editField(p, f)
 	sh.Person, sh.PartnerHasOwn = state, partnerHasOwn
 }
@@ -69,7 +69,7 @@ func setPersonState(p *Planner, f crdt.Field, state shadow.PersonState, partnerH
 // reportUnknownPerson opens h as a hold with CodePersonUnknown. If the failed write was already that of
 // a substitute, it opens one that alerts, and that is not retried, since a retry would begin with the unknown
 // person again. It opens none, and returns false, if the binding wants an ordinary hold.
-func reportUnknownPerson(p *Planner, h model.Hold) (opened bool) {
+func reportUnknownPerson(p *FieldPlanner, h model.Hold) (opened bool) {
 	if personPolicy(p, h.Field).Hold {
 		return false
 	}
@@ -84,11 +84,11 @@ func reportUnknownPerson(p *Planner, h model.Hold) (opened bool) {
 
 // RejectPerson handles a create or update that the system has rejected with fault, if the cause is a person. The
 // write must then be repeated, and leaves out that person.
-func RejectPerson(p *Planner, in *Intent, fault *model.Fault) (handled bool) {
+func RejectPerson(p *FieldPlanner, in *Intent, fault *model.Fault) (handled bool) {
 	if fault.Class != connectors.ClassInvalid || fault.Taken {
 		return false
 	}
-	beginFields(p)
+	p = newPass(p)
 	onlyField := fault.Field == "" && in.Kind == connectors.WriteUpdate && in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
 		if _, named := w.Writes.Lookup(fault.Field); !isPerson(p, f) || isEmpty(w.Writes) || !named && !onlyField {
@@ -104,7 +104,7 @@ func RejectPerson(p *Planner, in *Intent, fault *model.Fault) (handled bool) {
 // planPerson plans a person field whose local value differs from the version in r, if that version is
 // an unknown person, or nobody. problem is the result of converting it. planned is false if the
 // rules for other fields apply.
-func planPerson(p *Planner, f crdt.Field, observed model.Tuple, r *Register, problem *model.Problem) (w FieldWrite, ok, planned bool) {
+func planPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register, problem *model.Problem) (w FieldWrite, ok, planned bool) {
 	if hasValue(r, value.Null()) {
 		if unassignmentClears(p, f, observed, r) {
 			return w, false, false
@@ -157,7 +157,7 @@ func (u UnknownPerson) Decide() (user string, write bool) {
 }
 
 // unassignmentClears reports whether the empty version in r removes the local person.
-func unassignmentClears(p *Planner, f crdt.Field, observed model.Tuple, r *Register) bool {
+func unassignmentClears(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) bool {
 	sh := p.Shadow.Fields.Get(f)
 	seen := seenByAuthor(p, r, sh.Version.ID)
 	return Unassignment{
@@ -180,7 +180,7 @@ func (u Unassignment) Clears() bool { return u.Fallback || !u.Kept && (u.Receive
 // seenByAuthor reports whether the system in which r was made had the person of an earlier version. The
 // feed may have skipped the versions between the two, so a site that could not store a person sends its
 // unassignments with a base that has no origin.
-func seenByAuthor(p *Planner, r *Register, version crdt.OpID) bool {
+func seenByAuthor(p *FieldPlanner, r *Register, version crdt.OpID) bool {
 	base := r.Op.Base
 	if version.IsZero() || version == base.Pred {
 		return !base.Pred.IsZero()
@@ -192,7 +192,7 @@ func seenByAuthor(p *Planner, r *Register, version crdt.OpID) bool {
 
 // keepPerson gives the shadow of f the version in r, and leaves the local value as it is. unknown means
 // that the system does not know the person of that version.
-func keepPerson(p *Planner, f crdt.Field, observed model.Tuple, r *Register, unknown bool) {
+func keepPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register, unknown bool) {
 	version := p.VersionOf(&r.Register)
 	sh := p.Shadow.Fields.Get(f)
 	setUnshared(p, f, observed, version, sh.Unshared)
@@ -204,25 +204,25 @@ func keepPerson(p *Planner, f crdt.Field, observed model.Tuple, r *Register, unk
 	closeIncomingHold(p, f)
 }
 
-// planFallbackInCreate adds the fallback user, if there is one, to a create whose person is unknown.
-// h is the field's hold, and problem the result of converting the version in r.
-func planFallbackInCreate(p *Planner, f crdt.Field, r *Register, h *model.Hold, problem *model.Problem) {
+// planFallbackInCreate returns the part of a create that writes the fallback user in place of an unknown person. It is empty if the
+// binding has no fallback.
+func planFallbackInCreate(p *FieldPlanner, f crdt.Field, r *Register, h *model.Hold, problem *model.Problem) FieldWrite {
 	user := personPolicy(p, f).Fallback
 	if user == "" || h.Version == r.Op.ID() && h.Code == model.CodeInvalid { // the system has rejected that user too
-		return
+		return FieldWrite{}
 	}
 	if !isUnknownPerson(h, r.Op.ID()) {
 		reportUnknownPerson(p, model.Hold{Field: f, Version: r.Op.ID(), Message: problem.Message})
 	}
 	writes := putUser(p, f, user, nil)
 	if len(writes) == 0 {
-		return
+		return FieldWrite{}
 	}
-	addToCreate(p, f, writes, r)
+	return writeInCreate(p, f, writes, r)
 }
 
 // confirmSubstitute notes in the shadow that the confirmed write w stood in for an unknown person, if it did.
-func confirmSubstitute(p *Planner, f crdt.Field, w FieldWrite) {
+func confirmSubstitute(p *FieldPlanner, f crdt.Field, w FieldWrite) {
 	if !isPerson(p, f) {
 		return
 	}
@@ -241,7 +241,7 @@ func confirmSubstitute(p *Planner, f crdt.Field, w FieldWrite) {
 }
 
 // captureOwnPerson stores an edit of a person field that is not sent.
-func captureOwnPerson(p *Planner, f crdt.Field, observed model.Tuple) {
+func captureOwnPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	if !isEmpty(observed) {
 		p.Note(f, journal.KeptPerson, sh.Version.ID, codeUnidentified)
@@ -253,7 +253,7 @@ func captureOwnPerson(p *Planner, f crdt.Field, observed model.Tuple) {
 
 // keepDefaultPeople marks the people whom the system has assigned to a new copy, and who were not sent,
 // as this site's own.
-func keepDefaultPeople(p *Planner) {
+func keepDefaultPeople(p *FieldPlanner) {
 	for _, f := range p.Sys.Binding.Fields() {
 		if sh := p.Shadow.Field(f); sh.Version.ID.IsZero() && isPerson(p, f) && !isEmpty(sh.Observed.Tuple()) {
 			setPersonState(p, f, shadow.PersonKept, false)
@@ -263,7 +263,7 @@ func keepDefaultPeople(p *Planner) {
 
 // personWasDropped reports whether a write set a person field, but the field is now empty or
 // unchanged. Some systems do that instead of rejecting an unknown account.
-func personWasDropped(p *Planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) bool {
+func personWasDropped(p *FieldPlanner, f crdt.Field, w FieldWrite, observed, want model.Tuple) bool {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok || field.Type != pact.TypePerson {
 		return false
@@ -276,7 +276,7 @@ func personWasDropped(p *Planner, f crdt.Field, w FieldWrite, observed, want mod
 // holdDroppedPerson treats such a write as if the system had rejected it. Captured as an edit, it
 // would remove the person at every site. A person that a create dropped is first retried as an
 // update.
-func holdDroppedPerson(p *Planner, in *Intent, f crdt.Field, observed model.Tuple) {
+func holdDroppedPerson(p *FieldPlanner, in *Intent, f crdt.Field, observed model.Tuple) {
 	w := in.Fields.Get(f)
 	setSynced(p, f, observed, versionBefore(p, f, w))
 	if in.Kind == connectors.WriteCreate {
@@ -297,7 +297,7 @@ func holdDroppedPerson(p *Planner, in *Intent, f crdt.Field, observed model.Tupl
 }
 
 // hasUnmappedPerson reports whether a person field is set, but has no value for the pact.
-func hasUnmappedPerson(p *Planner, f crdt.Field, local model.Tuple) bool {
+func hasUnmappedPerson(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	if !isPerson(p, f) {
 		return false
 	}
@@ -309,9 +309,9 @@ func hasUnmappedPerson(p *Planner, f crdt.Field, local model.Tuple) bool {
 
 // addressHidden reports whether f still has the same person, whose e-mail address the
 // system has stopped showing: the value differs, but the history has no new change.
-func addressHidden(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func addressHidden(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
-	if sh.Observed == "" || sh.Debounce != nil || p.Released || !p.HasHistory(locals) || !hasUnmappedPerson(p, f, observed) {
+	if sh.Observed == "" || sh.Debounce != nil || p.RestoreAccepted || !p.HasHistory(locals) || !hasUnmappedPerson(p, f, observed) {
 		return false
 	}
 	marked := p.Shadow.HistoryID == ""

@@ -14,12 +14,12 @@ import (
 // Rebind compares a record again if it was last synced under another binding revision,
 // because its local values may now map to different pact values. It emits ops only for those
 // fields, and never for one whose rule is unchanged.
-func Rebind(p *Planner, in *Intent) {
+func Rebind(p *FieldPlanner, in *Intent) {
 	revision := p.Sys.Binding.Revision()
 	if p.Shadow.Binding == revision {
 		return
 	}
-	beginFields(p)
+	p = newPass(p)
 	known, oldRules := p.Shadow.Binding != 0, p.Shadow.Rules
 	next := p.EditShadow()
 	next.Binding, next.Rules = revision, model.RuleDigests(p.BindingOf(p.System))
@@ -48,7 +48,7 @@ func (e *Env) IsUnbound(system string, f crdt.Field) bool {
 }
 
 // hasNewRule reports whether the digest of the rule for f is missing from oldRules.
-func hasNewRule(p *Planner, f crdt.Field, oldRules string) bool {
+func hasNewRule(p *FieldPlanner, f crdt.Field, oldRules string) bool {
 	const size = model.RuleDigestBytes
 	i := slices.Index(p.BindingOf(p.System).Fields(), ruleOf(f))
 	if i < 0 || p.Shadow.Rules == "" {
@@ -64,7 +64,7 @@ func hasNewRule(p *Planner, f crdt.Field, oldRules string) bool {
 
 // closeMappingHold closes a field's hold that the new binding may fix. If it does not, the hold
 // opens again. Holds of brakes stay until an operator resolves them.
-func closeMappingHold(p *Planner, f crdt.Field) {
+func closeMappingHold(p *FieldPlanner, f crdt.Field) {
 	h, ok := fieldHold(p, f)
 	if !ok || h.Outgoing && !strings.HasPrefix(h.Code, "value.") {
 		return
@@ -77,7 +77,7 @@ func closeMappingHold(p *Planner, f crdt.Field) {
 
 // remapField maps a field's shadow with the new binding. If the field has a new rule, and the result
 // differs from the shared version, it emits an edit.
-func remapField(p *Planner, f crdt.Field, newRule bool) {
+func remapField(p *FieldPlanner, f crdt.Field, newRule bool) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	observed, complete := sh.Observed.Tuple().Only(b.Locals(f))
 	if sh.Observed == "" || !complete { // the rule now reads other local fields
@@ -123,7 +123,7 @@ func remapField(p *Planner, f crdt.Field, newRule bool) {
 }
 
 // applyNewRule handles a field whose local values now convert to val, although they were synced as wanted.
-func applyNewRule(p *Planner, f crdt.Field, observed model.Tuple, val, wanted value.Value) {
+func applyNewRule(p *FieldPlanner, f crdt.Field, observed model.Tuple, val, wanted value.Value) {
 	if rewritesPair(p, f, observed, wanted) {
 		setSynced(p, f, observed, shadow.Version{}) // Update writes it
 		return
@@ -146,7 +146,7 @@ func applyNewRule(p *Planner, f crdt.Field, observed model.Tuple, val, wanted va
 
 // isSystemDefault reports whether the history proves that no user ever set a field of a record that
 // the agent created.
-func isSystemDefault(p *Planner, f crdt.Field) bool {
+func isSystemDefault(p *FieldPlanner, f crdt.Field) bool {
 	locals := p.Locals(f)
 	return p.Rec.CreatedBy.Self && !p.Sys.Binding.UsesNumberOrURL(f) && p.HasHistory(locals) &&
 		!slices.ContainsFunc(p.Rec.History, func(c connectors.Change) bool {

@@ -14,7 +14,7 @@ import (
 // recoverField decides whether a field whose shadow was lost with the store is outdated or was
 // edited, and captures the edit. It returns false if the shadow was not lost, or neither the
 // checkpoint nor the history has evidence.
-func recoverField(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
+func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
 	if !p.IsRebuilding() {
 		return false
 	}
@@ -68,7 +68,7 @@ func recoverField(p *Planner, f crdt.Field, observed model.Tuple, val value.Valu
 
 // recoverColumn is recoverField for a row that nothing is known about, as when the lost store has not published its link. Its value
 // may be a user's edit of the pact's version, so it is never taken for a default. It reports false if the row cannot have had that version.
-func recoverColumn(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
+func recoverColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
 	if want.IsZero() || !p.Sys.Binding.Receives(f) || f.IsPart() {
 		return false
 	}
@@ -89,7 +89,7 @@ func recoverColumn(p *Planner, f crdt.Field, observed model.Tuple, val value.Val
 }
 
 // isHeldByRecovery reports whether recoverColumn has held a field, and no operator has decided on it.
-func isHeldByRecovery(p *Planner, f crdt.Field) bool {
+func isHeldByRecovery(p *FieldPlanner, f crdt.Field) bool {
 	h, _ := fieldHold(p, f)
 	return h.Code == model.CodeUnrecognized && p.Shadow.Field(f).Observed == ""
 }
@@ -103,7 +103,7 @@ func isUntouchedCopy(rec *connectors.Record) bool {
 // recoverUnresolved is recoverField for a value with a reference that cannot be resolved yet. The read
 // that resolves it no longer rebuilds the shadow, and would choose one side as in an initial sync. So
 // the shadow is set such that the value then counts as an edit.
-func recoverUnresolved(p *Planner, f crdt.Field, observed model.Tuple, problem *model.Problem) {
+func recoverUnresolved(p *FieldPlanner, f crdt.Field, observed model.Tuple, problem *model.Problem) {
 	saved := p.Checkpoint()
 	want := desiredRegister(p, f)
 	switch was, known := saved.Field(f); {
@@ -120,7 +120,7 @@ func recoverUnresolved(p *Planner, f crdt.Field, observed model.Tuple, problem *
 
 // markAsUnbasedEdit gives a field with an unresolved reference an empty shadow. Once it is resolved, the
 // value is an edit that conflicts with the pact's. Without a shadow, initial sync would discard one of them.
-func markAsUnbasedEdit(p *Planner, f crdt.Field, observed model.Tuple) {
+func markAsUnbasedEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if f.IsPart() {
 		return
 	}
@@ -134,7 +134,7 @@ func markAsUnbasedEdit(p *Planner, f crdt.Field, observed model.Tuple) {
 // restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
 // value of want, Update then writes that. If it has this agent's losing edit of an open
 // conflict, the pact's conflict policy applies to that edit again.
-func restoreShadowField(p *Planner, f crdt.Field, observed model.Tuple, was model.CheckpointField, want *Register) {
+func restoreShadowField(p *FieldPlanner, f crdt.Field, observed model.Tuple, was model.CheckpointField, want *Register) {
 	if !was.HasValues(shadow.ValuesOf(observed)) {
 		var why shadow.Unshared
 		if last, ok := lastChangeOf(p, f); ok && last.Actor.Automation {
@@ -173,11 +173,11 @@ func restoreShadowField(p *Planner, f crdt.Field, observed model.Tuple, was mode
 // ReplayForgottenWrites updates the shadow with own writes that the history shows and this store
 // does not know. The hub cannot detect a stale store if the agent only applied changes after the
 // copy was taken. Without this, a user who set a field back would look like no change at all.
-func ReplayForgottenWrites(p *Planner, open *Intent) {
-	if p.Released || len(p.Rec.History) == 0 || LastMark(p.Rec.History) == p.Shadow.HistoryID {
+func ReplayForgottenWrites(p *FieldPlanner, open *Intent) {
+	if p.RestoreAccepted || len(p.Rec.History) == 0 || LastMark(p.Rec.History) == p.Shadow.HistoryID {
 		return
 	}
-	beginFields(p)
+	p = newPass(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		locals, sh := p.Locals(f), p.Shadow.Fields.Get(f)
 		observed, complete := model.TupleOf(p.Rec.Fields, locals)
@@ -199,7 +199,7 @@ func ReplayForgottenWrites(p *Planner, open *Intent) {
 
 // IsOwnWrite reports whether the history shows that the agent set locals, and that they have at most been
 // normalized since.
-func IsOwnWrite(p *Planner, locals []string) bool {
+func IsOwnWrite(p *FieldPlanner, locals []string) bool {
 	h := historySince(p, locals, "")
 	return h.wrote && !h.edited && !h.replaced
 }
@@ -219,7 +219,7 @@ type fieldHistory struct {
 
 // historySince summarizes the changes of locals after the history entry mark. If mark is
 // empty or unknown, it begins with the record's creation.
-func historySince(p *Planner, locals []string, mark string) fieldHistory {
+func historySince(p *FieldPlanner, locals []string, mark string) fieldHistory {
 	start := indexOfMark(p.Rec.History, mark) + 1
 	var h fieldHistory
 	if start == 0 && p.Rec.CreatedBy.Self {
@@ -242,7 +242,7 @@ func historySince(p *Planner, locals []string, mark string) fieldHistory {
 // ForgetRecreatedFields drops the shadow of each field whose local field was added to the system
 // since the record was last read. The field then goes through initial sync, so a column that is
 // dropped and added again clears nothing elsewhere. dropped reports that there may have been such a field.
-func ForgetRecreatedFields(p *Planner) (dropped bool) {
+func ForgetRecreatedFields(p *FieldPlanner) (dropped bool) {
 	known, newest := p.Shadow.FieldSerial, 0
 	for _, serial := range p.Rec.FieldSerials { // in any order
 		newest = max(newest, serial)
@@ -250,8 +250,8 @@ func ForgetRecreatedFields(p *Planner) (dropped bool) {
 	if newest == known {
 		return false
 	}
-	beginFields(p)
-	if p.EditLink().FieldSerial = newest; known == 0 {
+	p = newPass(p)
+	if p.EditShadow().FieldSerial = newest; known == 0 {
 		return false
 	}
 	for _, f := range p.BindingOf(p.System).Fields() {
@@ -268,8 +268,8 @@ func ForgetRecreatedFields(p *Planner) (dropped bool) {
 // ForgetStale drops the field shadows of a record after the store was restored from a backup. A
 // counter keeps its number if the record has not changed, and otherwise its version, which
 // releasing its hold requires.
-func ForgetStale(p *Planner) {
-	beginFields(p)
+func ForgetStale(p *FieldPlanner) {
+	p = newPass(p)
 	for f, sh := range p.Shadow.Fields.All() {
 		switch {
 		case KindOf(p.Pact, model.VisibleField(f)).Versioned():
@@ -281,6 +281,6 @@ func ForgetStale(p *Planner) {
 }
 
 // hasShadowRevision reports whether the record is known to be unchanged since it was captured.
-func hasShadowRevision(p *Planner) bool {
+func hasShadowRevision(p *FieldPlanner) bool {
 	return p.Rec.Revision != "" && p.Rec.Revision == p.Shadow.Revision
 }

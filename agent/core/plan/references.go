@@ -118,7 +118,7 @@ func RecordIDOf(ref value.Value) (id crdt.RecordID) {
 // refBinding wraps a Binding and translates references between local keys and record IDs.
 type refBinding struct {
 	model.Binding
-	planner  *Planner
+	planner  *FieldPlanner
 	pact     *pact.Pact
 	refs     []MappedRef
 	referrer Place
@@ -233,7 +233,7 @@ type missingTarget struct {
 }
 
 // wrapRefs wraps the binding in a refBinding if it maps references.
-func wrapRefs(p *Planner) {
+func wrapRefs(p *FieldPlanner) {
 	if _, wrapped := p.Sys.Binding.(*refBinding); wrapped {
 		return
 	}

@@ -14,13 +14,13 @@ import (
 const maxReverts = 3
 
 // startRevert makes Update write the shadow's values of f over observed.
-func startRevert(p *Planner, f crdt.Field, observed model.Tuple) {
+func startRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	editField(p, f).Reverting = observed.Digest()
-	SetInMap(&p.unsettled.Reverts, f, p.Shadow.Field(f).Observed.Tuple())
+	SetInMap(&p.pass.unsettled.Reverts, f, p.Shadow.Field(f).Observed.Tuple())
 }
 
 // restoreOverwritten makes [Capture] start a revert of f from the agent's own write, observed, to a user's values.
-func restoreOverwritten(p *Planner, f crdt.Field, observed, users model.Tuple) {
+func restoreOverwritten(p *FieldPlanner, f crdt.Field, observed, users model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Observed.Equal(observed) && !model.EqualTuple(observed, users) {
 		sh.Observed, sh.Reverting = shadow.ValuesOf(users), observed.Digest()
@@ -29,7 +29,7 @@ func restoreOverwritten(p *Planner, f crdt.Field, observed, users model.Tuple) {
 }
 
 // continueRevert reports whether a revert of f has begun, and no user has changed the field since.
-func continueRevert(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func continueRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Reverting == "" || sh.Reverting != observed.Digest() || changedByUser(p, p.Locals(f)) {
 		return false
@@ -38,15 +38,15 @@ func continueRevert(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	return true
 }
 
-// planRevert returns the write that sets f back to p.unsettled.Reverts; ok is false if there is none. r is
+// planRevert returns the write that sets f back to p.pass.unsettled.Reverts; ok is false if there is none. r is
 // the register whose value the field had before.
-func planRevert(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+func planRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	sh := p.Shadow.Fields.Get(f)
 	if _, held := fieldHold(p, f); held {
 		return w, false
 	}
 	if isUnevenUnsubscribe(p, f) { // the write changes only the rows that lack the value, and each new row needs one
-		return FieldWrite{Before: observed, Writes: p.unsettled.Reverts[f], Version: sh.Version}, true
+		return FieldWrite{Before: observed, Writes: p.pass.unsettled.Reverts[f], Version: sh.Version}, true
 	}
 	hold := model.Hold{Field: f, Version: r.Op.ID()}
 	// Other reverts end by themselves; see inspectAutomated.
@@ -64,7 +64,7 @@ func planRevert(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w 
 		extras, _ := p.Sys.Binding.Put(f, val, p.Rec.Fields)
 		writes.SetAll(extras)
 	}
-	writes.SetAll(p.unsettled.Reverts[f])
+	writes.SetAll(p.pass.unsettled.Reverts[f])
 	writes, problem := nextTransition(p, f, r.Op.ID(), model.ChangedValues(writes, p.Rec.Fields))
 	if problem != nil {
 		hold.Code, hold.Message = problem.Code, problem.Message
@@ -79,14 +79,14 @@ func planRevert(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w 
 }
 
 // isRevert reports whether w wrote back the version that the field already had.
-func isRevert(p *Planner, f crdt.Field, w FieldWrite) bool {
+func isRevert(p *FieldPlanner, f crdt.Field, w FieldWrite) bool {
 	return !w.Version.ID.IsZero() && w.Version.ID == p.Shadow.Field(f).Version.ID
 }
 
 // countWrite counts a completed write of f toward maxReverts.
-func countWrite(p *Planner, f crdt.Field, w FieldWrite) {
+func countWrite(p *FieldPlanner, f crdt.Field, w FieldWrite) {
 	if !isRevert(p, f, w) {
-		ResetReverts(p)
+		ResetReverts(p.Planner)
 		return
 	}
 	sh := editField(p, f)
@@ -97,15 +97,15 @@ func countWrite(p *Planner, f crdt.Field, w FieldWrite) {
 func ResetReverts(p *Planner) {
 	for f, sh := range p.Shadow.Fields.All() {
 		if sh.Reverts != 0 {
-			editField(p, f).Reverts = 0
+			p.EditShadow().Fields.Edit(f).Reverts = 0
 		}
 	}
 }
 
 // closeRevertHold closes the hold of a failed revert once a user has set the field back.
-func closeRevertHold(p *Planner, h *model.Hold) {
+func closeRevertHold(p *FieldPlanner, h *model.Hold) {
 	sh := p.Shadow.Fields.Get(h.Field)
-	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || p.unsettled.Reverts[h.Field] != nil {
+	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || p.pass.unsettled.Reverts[h.Field] != nil {
 		return
 	}
 	editField(p, h.Field).Transition = nil
@@ -114,18 +114,18 @@ func closeRevertHold(p *Planner, h *model.Hold) {
 
 // holdReplaced holds a field for which the system stored another value. Writing it again
 // would have the same result.
-func holdReplaced(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
+func holdReplaced(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple) {
 	holdOverridden(p, f, w, observed, "the system accepted the write but stored another value")
 }
 
 // holdOverridden holds the version that w wrote, and records that f has the values observed instead.
-func holdOverridden(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple, message string) {
+func holdOverridden(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple, message string) {
 	setSynced(p, f, observed, versionBefore(p, f, w))
 	openFieldHold(p, model.Hold{Field: f, Code: model.CodeOverridden, Version: w.Version.ID, Message: message})
 }
 
 // versionBefore returns the version that f has if the write w had no effect.
-func versionBefore(p *Planner, f crdt.Field, w FieldWrite) shadow.Version {
+func versionBefore(p *FieldPlanner, f crdt.Field, w FieldWrite) shadow.Version {
 	if isRevert(p, f, w) {
 		return shadow.Version{}
 	}

@@ -32,7 +32,7 @@ const (
 	maxShortGap = 5 * time.Minute
 )
 
-func fingerprintOf(p *Planner, f crdt.Field, values shadow.Values) shadow.Fingerprint {
+func fingerprintOf(p *FieldPlanner, f crdt.Field, values shadow.Values) shadow.Fingerprint {
 	if model.IsCounter(p.Pact, f) {
 		return shadow.Fingerprint(values)
 	}
@@ -40,7 +40,7 @@ func fingerprintOf(p *Planner, f crdt.Field, values shadow.Values) shadow.Finger
 }
 
 // pastAfterChange returns the past of a field whose shadow old is about to get the values next.
-func pastAfterChange(p *Planner, f crdt.Field, old *shadow.Field, next shadow.Values) shadow.Past {
+func pastAfterChange(p *FieldPlanner, f crdt.Field, old *shadow.Field, next shadow.Values) shadow.Past {
 	if !p.Sys.Capabilities.Table || old.Observed == "" || old.Observed == next {
 		return old.Past
 	}
@@ -57,7 +57,7 @@ func pastAfterChange(p *Planner, f crdt.Field, old *shadow.Field, next shadow.Va
 
 // changeOfRead describes a change that p.Rec is the first read to show, without its value. byAgent is set for the agent's own write.
 // Marks follow the agent's clock, so the time stands in if the record has no mark.
-func changeOfRead(p *Planner, byAgent bool) shadow.PastValue {
+func changeOfRead(p *FieldPlanner, byAgent bool) shadow.PastValue {
 	change := shadow.PastValue{Mark: p.Now, AtMillis: p.Now}
 	if p.Rec == nil || p.Rec.Mark == 0 {
 		return change
@@ -77,9 +77,9 @@ func changeOfRead(p *Planner, byAgent bool) shadow.PastValue {
 }
 
 // NoteExistence stores in the shadow of a row that p.Rec is the first read to show its insert or delete.
-func NoteExistence(p *Planner) {
+func NoteExistence(p *FieldPlanner) {
 	byAgent := p.LastWrite != nil && p.LastWrite.Kind == connectors.WriteCreate
-	p.EditLink().Existence = shadow.PastOf([]shadow.PastValue{changeOfRead(p, byAgent)})
+	p.EditShadow().Existence = shadow.PastOf([]shadow.PastValue{changeOfRead(p, byAgent)})
 }
 
 // Existence returns the last insert or delete of a row that was synced. Its Mark is 0 if that is unknown.
@@ -166,7 +166,7 @@ type Finding struct {
 }
 
 // ExplainField returns why a field of a row has its present value.
-func ExplainField(p *Planner, r Rollback, f crdt.Field) Finding {
+func ExplainField(p *FieldPlanner, r Rollback, f crdt.Field) Finding {
 	sh := p.Shadow.Field(f)
 	observed, complete := p.Observed(f)
 	if sh.Observed == "" || !complete {
@@ -223,14 +223,14 @@ func hadValue(r Rollback, missed []shadow.PastValue, value shadow.Fingerprint) b
 }
 
 // isOnlyChangeSince reports whether a row's commit time shows that it was written after the last read, and no field but f has changed.
-func isOnlyChangeSince(p *Planner, f crdt.Field) bool {
+func isOnlyChangeSince(p *FieldPlanner, f crdt.Field) bool {
 	return p.Shadow.Updated != 0 && model.Millis(p.Rec.Updated) > p.Shadow.Updated && !slices.ContainsFunc(p.Sys.Binding.Fields(), func(other crdt.Field) bool {
 		return other != f && !p.Shadow.Field(other).Observed.Matches(p.Rec.Fields, p.Locals(other))
 	})
 }
 
 // HasNewValue reports whether a field of a row has a value that it has never been seen with.
-func HasNewValue(p *Planner, f crdt.Field) bool {
+func HasNewValue(p *FieldPlanner, f crdt.Field) bool {
 	sh := p.Shadow.Field(f)
 	observed, complete := p.Observed(f)
 	if sh.Observed == "" || !complete || sh.Observed.Equal(observed) {
@@ -242,7 +242,7 @@ func HasNewValue(p *Planner, f crdt.Field) bool {
 
 // IsHeldAsMissed reports whether a field of a row waits for the decision about a missed change. Its value is neither sent nor
 // overwritten meanwhile.
-func IsHeldAsMissed(p *Planner, f crdt.Field) bool {
+func IsHeldAsMissed(p *FieldPlanner, f crdt.Field) bool {
 	if len(p.Record(p.Shadow.ID).Holds.Open) == 0 {
 		return false
 	}
@@ -251,23 +251,24 @@ func IsHeldAsMissed(p *Planner, f crdt.Field) bool {
 }
 
 // IsRowHeldAsMissed reports whether a row waits for the decision about its missed insert or delete.
-func IsRowHeldAsMissed(p *Planner) bool { return IsHeldAsMissed(p, "") }
+func IsRowHeldAsMissed(p *FieldPlanner) bool { return IsHeldAsMissed(p, "") }
 
 // NoteRestoredValue stores the present value of a field that is about to be held, so that any other is recognized as a later write.
-func NoteRestoredValue(p *Planner, f crdt.Field) {
+func NoteRestoredValue(p *FieldPlanner, f crdt.Field) {
 	if observed, complete := p.Observed(f); complete && p.Shadow.Field(f).Observed != "" {
 		editField(p, f).Restored = fingerprintOf(p, f, shadow.ValuesOf(observed))
 	}
 }
 
 // IsSuperseded reports whether the pact has a newer version of a field than the one that the database has missed.
-func IsSuperseded(p *Planner, f crdt.Field) bool {
+func IsSuperseded(p *FieldPlanner, f crdt.Field) bool {
 	return !model.IsCounter(p.Pact, f) && compareVersion(desiredRegister(p, f), p.Shadow.Field(f).Version) == VersionNewer
 }
 
 // WriteMissedAgain gives up the old value of a field, so that the pact's value is written. Unless the value is
 // known to be an earlier one, it is kept as a conflict, because somebody may have written it.
-func WriteMissedAgain(p *Planner, f crdt.Field, isEarlier bool) {
+func WriteMissedAgain(p *FieldPlanner, f crdt.Field, isEarlier bool) {
+	p = newPass(p)
 	observed, complete := p.Observed(f)
 	if !complete {
 		return
@@ -279,7 +280,7 @@ func WriteMissedAgain(p *Planner, f crdt.Field, isEarlier bool) {
 
 // RebaseLaterWrite prepares the capture of a field that was written after the database had missed a change of it. A counter's
 // delta counts from its value before. Any other write has not seen the missed value, so it wins and keeps that as a conflict.
-func RebaseLaterWrite(p *Planner, f crdt.Field, before shadow.Fingerprint) {
+func RebaseLaterWrite(p *FieldPlanner, f crdt.Field, before shadow.Fingerprint) {
 	sh := p.Shadow.Field(f)
 	if model.IsCounter(p.Pact, f) {
 		setSynced(p, f, shadow.Values(before).Tuple(), sh.Version)

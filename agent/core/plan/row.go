@@ -12,8 +12,8 @@ import (
 // Differing returns the scalar fields in which the unlinked row s.Rec differs from the shared record, whose
 // origin is the given site. An unwritten field counts as empty. A value that cannot be read or converted differs
 // from none, because it is held after linking. The plan has only needs.
-func Differing(p *Planner, origin crdt.Site) (differing []crdt.Field) {
-	beginFields(p)
+func Differing(p *FieldPlanner, origin crdt.Site) (differing []crdt.Field) {
+	p = newPass(p)
 	b := p.Sys.Binding
 	for _, f := range b.Fields() {
 		field, known := p.Pact.Field(f)
@@ -41,8 +41,8 @@ func Differing(p *Planner, origin crdt.Site) (differing []crdt.Field) {
 
 // IsLocalNewer reports whether the unlinked row s.Rec was changed after the last edit of the given fields of the
 // shared record. It is false for a row without a time. The plan has only needs.
-func IsLocalNewer(p *Planner, compared []crdt.Field) bool {
-	beginFields(p)
+func IsLocalNewer(p *FieldPlanner, compared []crdt.Field) bool {
+	p = newPass(p)
 	older := slices.ContainsFunc(compared, func(f crdt.Field) bool {
 		return p.Rec.Updated.IsZero() || !isAfter(p, p.Rec.Updated, desiredRegister(p, f))
 	})
@@ -51,8 +51,8 @@ func IsLocalNewer(p *Planner, compared []crdt.Field) bool {
 
 // TakeSide gives the differing fields of a newly linked row the local values if mine is set, and otherwise the
 // pact's, even if they are empty. The replaced values are kept for restoring.
-func TakeSide(p *Planner, differing []crdt.Field, mine bool) {
-	beginFields(p)
+func TakeSide(p *FieldPlanner, differing []crdt.Field, mine bool) {
+	p = newPass(p)
 	b := p.Sys.Binding
 	for _, f := range differing {
 		observed, _ := p.Observed(f)

@@ -142,13 +142,13 @@ func (b *expandedBinding) ensureElement(f crdt.Field) *setElement {
 }
 
 // addShadowElements adds the elements that the shadow has.
-func (b *expandedBinding) addShadowElements(rc *Context) {
-	if rc.Shadow == nil {
+func (b *expandedBinding) addShadowElements(p *FieldPlanner) {
+	if p.Shadow == nil {
 		return
 	}
-	for f, field := range rc.Shadow.Fields.All() {
+	for f, field := range p.Shadow.Fields.All() {
 		if e := b.ensureElement(f); e != nil {
-			e.set.synced = e.set.synced || !rc.Recreated
+			e.set.synced = e.set.synced || !p.Recreated
 			text, items := DecodeElementValue(field.Observed.Get(string(f)))
 			if e.oldItems = append(e.oldItems, items...); e.text == "" {
 				e.text = text
@@ -158,7 +158,7 @@ func (b *expandedBinding) addShadowElements(rc *Context) {
 }
 
 // addObservedElements adds the elements for the observed items, and fills boundSet.owner.
-func (b *expandedBinding) addObservedElements(p *Planner) {
+func (b *expandedBinding) addObservedElements(p *FieldPlanner) {
 	for _, name := range lists.SortedKeys(b.sets) {
 		set := b.sets[name]
 		if len(set.items) > MaxSetElements {

@@ -21,7 +21,7 @@ import (
 
 // ExpandSets gives p a field for each set element of the record, if the binding has sets. It may
 // be called again after the shadow has changed.
-func ExpandSets(p *Planner) {
+func ExpandSets(p *FieldPlanner) {
 	if b, expanded := p.Sys.Binding.(*expandedBinding); expanded {
 		p.Sys, p.Rec = b.sys, b.rec
 	}
@@ -52,7 +52,7 @@ func ExpandSets(p *Planner) {
 	addSharedElements(p, b)
 	addIntentElements(p, b)
 	recoverRespellings(p, b)
-	b.addShadowElements(p.Context)
+	b.addShadowElements(p)
 	b.addObservedElements(p)
 	b.fields = append(b.fields, lists.SortedKeys(b.elements)...)
 	b.matchItems(p.Sys.Capabilities.Normalizes)
@@ -61,7 +61,7 @@ func ExpandSets(p *Planner) {
 }
 
 // addSharedElements adds the elements that have a register, including removed ones.
-func addSharedElements(p *Planner, b *expandedBinding) {
+func addSharedElements(p *FieldPlanner, b *expandedBinding) {
 	parts := p.Registers(p.KeyOf(p.ID, "")).Parts()
 	for i := range parts {
 		e := b.ensureElement(parts[i].Op.Key.Field)
@@ -76,7 +76,7 @@ func addSharedElements(p *Planner, b *expandedBinding) {
 }
 
 // addIntentElements adds the elements of the open intent, and the spellings of those that a late update may still add.
-func addIntentElements(p *Planner, b *expandedBinding) {
+func addIntentElements(p *FieldPlanner, b *expandedBinding) {
 	for _, late := range p.Record(p.ID).Unconfirmed {
 		for f, w := range late.Fields.All() {
 			if e := b.elements[f]; e != nil {
@@ -152,7 +152,7 @@ func CollapseSets(rc *Context, w *connectors.Write) (replaces bool) {
 
 // recoverRespellings restores, for a rebuilt record, which local set items are normalized forms of
 // shared elements. Otherwise an element that was removed elsewhere would look like a new one.
-func recoverRespellings(p *Planner, b *expandedBinding) {
+func recoverRespellings(p *FieldPlanner, b *expandedBinding) {
 	if p.Shadow == nil || !p.IsRebuilding() {
 		return
 	}

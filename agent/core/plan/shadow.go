@@ -29,7 +29,7 @@ func SaveRevisionOnly(p *Planner) { p.EditShadow().Revision = ReliableRevision(p
 func ReliableRevision(p *Planner) string {
 	c := &p.Sys.Capabilities
 	exact := c.ExactRevisions || c.Conditional || c.WriteRevision
-	if age := systemNow(p) - model.Millis(p.Rec.Updated); !exact && age < maxRevisionGranularity.Milliseconds() {
+	if age := p.systemNow() - model.Millis(p.Rec.Updated); !exact && age < maxRevisionGranularity.Milliseconds() {
 		return ""
 	}
 	return p.Rec.Revision

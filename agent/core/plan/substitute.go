@@ -11,21 +11,21 @@ import (
 
 // takesSubstitutes reports whether the system may store the nearest value of f in place of the written one; see
 // connectors.Capabilities.Substitutes.
-func takesSubstitutes(p *Planner, f crdt.Field) bool {
+func takesSubstitutes(p *FieldPlanner, f crdt.Field) bool {
 	all := p.Sys.Capabilities.Substitutes
 	return len(all) > 0 && slices.ContainsFunc(p.Locals(f), func(local string) bool { return slices.Contains(all, local) })
 }
 
 // isSubstitute reports whether the system may have stored the pact value stored in place of wanted. A status must keep its
 // meaning: a ticket that is still new has not been closed in other words.
-func isSubstitute(p *Planner, f crdt.Field, stored, wanted value.Value) bool {
+func isSubstitute(p *FieldPlanner, f crdt.Field, stored, wanted value.Value) bool {
 	field := p.PactField(f)
 	return takesSubstitutes(p, f) && (!isStatus(p, f) || field.General(stored).Equal(field.General(wanted)))
 }
 
 // wasSubstituted reports whether f has changed only as the effect of the agent's write of another field. For example, a
 // task in Jira has become a subtask, because the agent has given it a story as its parent.
-func wasSubstituted(p *Planner, f crdt.Field) bool {
+func wasSubstituted(p *FieldPlanner, f crdt.Field) bool {
 	if !takesSubstitutes(p, f) || changedByUser(p, p.Locals(f)) {
 		return false
 	}
@@ -36,7 +36,7 @@ func wasSubstituted(p *Planner, f crdt.Field) bool {
 
 // adoptSubstitute accepts the local values after wasSubstituted. If the earlier values were a substitute too, the record may be
 // able to have the pact's value now, like a bug that is no longer under a story. Update then writes that value again.
-func adoptSubstitute(p *Planner, f crdt.Field, observed model.Tuple, want *Register) {
+func adoptSubstitute(p *FieldPlanner, f crdt.Field, observed model.Tuple, want *Register) {
 	sh := p.Shadow.Fields.Get(f)
 	version := sh.Version
 	if !want.IsZero() && !mapsTo(p, f, sh.Observed.Tuple(), want) && !mapsTo(p, f, observed, want) {

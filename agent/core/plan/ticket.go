@@ -60,7 +60,7 @@ func (rc *Context) IsCustomersTicket() bool {
 }
 
 // withIntro returns the value v of the field f for a new copy. A description begins with its requester and its original.
-func withIntro(p *Planner, f crdt.Field, v value.Value) value.Value {
+func withIntro(p *FieldPlanner, f crdt.Field, v value.Value) value.Value {
 	if f != p.Sys.IntroField {
 		return v
 	}

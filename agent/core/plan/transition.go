@@ -17,7 +17,7 @@ import (
 
 // nextTransition returns the next write on the path to the version toward, whose final values are
 // goal, and records it in the shadow. A path never visits a status twice, so it always ends.
-func nextTransition(p *Planner, f crdt.Field, toward crdt.OpID, goal model.Tuple) (model.Tuple, *model.Problem) {
+func nextTransition(p *FieldPlanner, f crdt.Field, toward crdt.OpID, goal model.Tuple) (model.Tuple, *model.Problem) {
 	b := p.Sys.Binding
 	if !b.UsesTransitions(f) {
 		return goal, nil
@@ -46,13 +46,13 @@ func nextTransition(p *Planner, f crdt.Field, toward crdt.OpID, goal model.Tuple
 
 // atIntermediateStatus reports whether local has the intermediate status that the latest transition
 // of f leads to.
-func atIntermediateStatus(p *Planner, f crdt.Field, local model.Tuple) bool {
+func atIntermediateStatus(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	path := p.Shadow.Field(f).Transition
 	return path != nil && !path.Via.IsNull() && path.Via.Equal(statusValue(p, f, local))
 }
 
 // statusValue returns the status in local, or null if the active binding does not map f.
-func statusValue(p *Planner, f crdt.Field, local model.Tuple) value.Value {
+func statusValue(p *FieldPlanner, f crdt.Field, local model.Tuple) value.Value {
 	if locals := p.Locals(f); len(locals) > 0 {
 		return local.Get(locals[0])
 	}
@@ -61,7 +61,7 @@ func statusValue(p *Planner, f crdt.Field, local model.Tuple) value.Value {
 
 // recordIntermediateStatus stores observed in the shadow as an intermediate status, written at
 // atMillis on the system's clock.
-func recordIntermediateStatus(p *Planner, f crdt.Field, observed model.Tuple, atMillis int64) {
+func recordIntermediateStatus(p *FieldPlanner, f crdt.Field, observed model.Tuple, atMillis int64) {
 	sh := editField(p, f)
 	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
 		sh.Observed, sh.Unshared, sh.Reverting = shadow.ValuesOf(observed), "", ""
@@ -73,15 +73,15 @@ func recordIntermediateStatus(p *Planner, f crdt.Field, observed model.Tuple, at
 }
 
 // isVisitedStatus reports whether observed is a status that the transition path of f has left.
-func isVisitedStatus(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func isVisitedStatus(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	path := p.Shadow.Field(f).Transition
 	return path != nil && slices.ContainsFunc(path.Visited, statusValue(p, f, observed).Equal)
 }
 
 // holdStuckTransition holds a field whose transition was reverted. It clears the visited statuses,
 // so that a retry may take the same path.
-func holdStuckTransition(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
-	recordIntermediateStatus(p, f, observed, systemNow(p))
+func holdStuckTransition(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple) {
+	recordIntermediateStatus(p, f, observed, p.systemNow())
 	sh := editField(p, f)
 	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
 	openFieldHold(p, model.Hold{
@@ -92,6 +92,6 @@ func holdStuckTransition(p *Planner, f crdt.Field, w FieldWrite, observed model.
 
 // isInitialStatus reports whether observed is the status at which the transition path of a record
 // created by the agent starts: the one in on_create, or any if that sets none.
-func isInitialStatus(p *Planner, f crdt.Field, observed model.Tuple) bool {
+func isInitialStatus(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	return p.Sys.Binding.UsesTransitions(f) && model.EqualTuple(observed, model.Overlay(observed, shadow.TupleFrom(p.Sys.Binding.OnCreate())))
 }

@@ -10,18 +10,21 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// Update plans the write of the fields that need the pact's values, except those that are deferred, and returns them.
-func Update(p *Planner, deferred []crdt.Field) shadow.SortedMap[crdt.Field, FieldWrite] {
-	beginFields(p)
-	p.unsettled = p.Unsettled
-	updateFields(p, deferred)
-	return p.write
+// FieldWrites has the planned write of each field of a create or an update.
+type FieldWrites = shadow.SortedMap[crdt.Field, FieldWrite]
+
+// Update plans the write of the fields that need the pact's values, and returns it. unsettled is the result of [Capture] for the
+// same read. The deferred fields are left out.
+func Update(p *FieldPlanner, unsettled Unsettled, deferred []crdt.Field) FieldWrites {
+	p = newPass(p)
+	p.pass.unsettled = unsettled
+	return updateFields(p, deferred)
 }
 
-func updateFields(p *Planner, deferred []crdt.Field) {
+func updateFields(p *FieldPlanner, deferred []crdt.Field) (write FieldWrites) {
 	update := func(f crdt.Field) {
-		if w, ok := KindOf(p.Pact, f).update(p, f); ok && (p.write.Len() == 0 || !p.Shadow.SplitWrites) {
-			p.write.Set(f, w)
+		if w, ok := KindOf(p.Pact, f).update(p, f); ok && (write.Len() == 0 || !p.Shadow.SplitWrites) {
+			write.Set(f, w)
 		}
 	}
 	var dependents []crdt.Field
@@ -35,16 +38,17 @@ func updateFields(p *Planner, deferred []crdt.Field) {
 		}
 	}
 	for _, f := range dependents {
-		if !awaitsStatus(p, f) {
+		if !awaitsStatus(p, f, &write) {
 			update(f)
 		}
 	}
-	if p.write.Len() == 0 && p.Shadow.SplitWrites {
+	if write.Len() == 0 && p.Shadow.SplitWrites {
 		p.EditShadow().SplitWrites = false
 	}
+	return write
 }
 
-func (scalar) update(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
+func (scalar) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	if awaitsClearing(p, f) {
 		return planClearing(p, f)
 	}
@@ -73,14 +77,14 @@ func (scalar) update(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
 }
 
 // IsCurrent reports whether [Update] has nothing to do for a record whose fields are all scalars, and not derived.
-func IsCurrent(p *Planner) bool {
-	return len(p.Unsettled.Reverts) == 0 && !slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool { return !isCurrent(p, f) })
+func IsCurrent(p *FieldPlanner, unsettled Unsettled) bool {
+	return len(unsettled.Reverts) == 0 && !slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool { return !isCurrent(p, f) })
 }
 
 // isCurrent reports whether f has the pact's version, and neither a revert nor a refresh can be due. That
 // is true of most fields.
-func isCurrent(p *Planner, f crdt.Field) bool {
-	if isOutdated(p, f) || p.unsettled.Reverts[f] != nil || awaitsClearing(p, f) {
+func isCurrent(p *FieldPlanner, f crdt.Field) bool {
+	if isOutdated(p, f) || p.pass.unsettled.Reverts[f] != nil || awaitsClearing(p, f) {
 		return false
 	}
 	return len(p.Rec.Attachments()) == 0 || p.PactField(f).Type != pact.TypeRichText
@@ -128,11 +132,11 @@ func (p Pending) Decide() PlanAction {
 }
 
 // inspectPending gathers the facts about a field whose version in the pact is r. awaited is set if AwaitsHub is.
-func inspectPending(p *Planner, f crdt.Field, r *Register) (facts Pending, awaited *outbox.Entry) {
+func inspectPending(p *FieldPlanner, f crdt.Field, r *Register) (facts Pending, awaited *outbox.Entry) {
 	b := p.Sys.Binding
 	facts = Pending{
 		Receives: b.Receives(f), Observed: model.HasAll(p.Rec.Fields, b.Locals(f)), Version: compareVersion(r, p.Shadow.Field(f).Version),
-		Debounced: slices.Contains(p.unsettled.Debounced, f), Revert: p.unsettled.Reverts[f] != nil,
+		Debounced: slices.Contains(p.pass.unsettled.Debounced, f), Revert: p.pass.unsettled.Reverts[f] != nil,
 	}
 	if facts.Version != VersionNewer {
 		return facts, nil
@@ -168,7 +172,7 @@ func compareVersion(r *Register, v shadow.Version) Version {
 }
 
 // planVersion converts the value in r, and returns the write that gives it to f.
-func planVersion(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+func planVersion(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	problem := r.Problem
 	if awaitsKey(problem) || awaitsKey(p.Inputs[f].Problem) || awaitsPair(p, f, r) {
 		return w, false
@@ -188,7 +192,7 @@ func planVersion(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w
 	}
 	changed := model.ChangedValues(writes, p.Rec.Fields)
 	decision := Write{Equivalent: equivalent, Unmappable: problem != nil, Changes: len(changed) > 0}.Decide()
-	if p.fromShadow && decision != WriteValue {
+	if p.pass.fromShadow && decision != WriteValue {
 		return w, false // only a write shows whether the shadow is current
 	}
 	switch decision {
@@ -235,8 +239,8 @@ func (w Write) Decide() WriteAction {
 
 // admitWrite returns the write of the version in r, or the next transition toward it. It holds the
 // field instead if the brake is engaged or there is no transition.
-func admitWrite(p *Planner, f crdt.Field, observed, changed model.Tuple, r *Register) (w FieldWrite, ok bool) {
-	if !p.fromShadow && applyIncomingBrake(p, f, r.Op.ID()) { // UpdateFromShadow applies it once it has planned all fields
+func admitWrite(p *FieldPlanner, f crdt.Field, observed, changed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+	if !p.pass.fromShadow && applyIncomingBrake(p, f, r.Op.ID()) { // UpdateFromShadow applies it once it has planned all fields
 		return w, false
 	}
 	changed, problem := nextTransition(p, f, r.Op.ID(), changed)
@@ -252,7 +256,7 @@ func admitWrite(p *Planner, f crdt.Field, observed, changed model.Tuple, r *Regi
 // planImageLinks returns the write that adds URLs to the images of a field that already has the
 // version in r. Like a revert, it keeps the version and counts toward maxReverts, which ends the
 // attempts if the system rejects or ignores it.
-func planImageLinks(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+func planImageLinks(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	sh := p.Shadow.Fields.Get(f)
 	if p.PactField(f).Type != pact.TypeRichText || sh.Reverts >= maxReverts || !sh.Observed.Equal(observed) {
 		return w, false

@@ -12,21 +12,21 @@ import (
 )
 
 // MapsTo reports whether local values of f convert to the pact's value, or stand for it. The plan has only needs.
-func MapsTo(p *Planner, f crdt.Field, local model.Tuple) bool {
-	beginFields(p)
+func MapsTo(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
+	p = newPass(p)
 	return mapsTo(p, f, local, desiredRegister(p, f))
 }
 
 // Equivalent reports whether two local values of f differ at most by a system's normalization. It compares references
 // by their local keys, and needs no stored facts.
-func Equivalent(p *Planner, f crdt.Field, a, b model.Tuple) bool {
+func Equivalent(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	wrapped := p.Sys.Binding
 	defer func() { p.Sys.Binding = wrapped }()
 	p.Sys.Binding = withoutRefs(wrapped)
 	return equivalent(p, f, a, b)
 }
 
-func equivalent(p *Planner, f crdt.Field, a, b model.Tuple) bool {
+func equivalent(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	return model.EqualNormalized(a, b, a.Names()) || sameConverted(p, f, a, b)
 }
 
@@ -37,7 +37,7 @@ func hasValue(r *Register, val value.Value) bool {
 }
 
 // mapsTo reports whether local values of f convert to the value of r, or stand for it.
-func mapsTo(p *Planner, f crdt.Field, local model.Tuple, r *Register) bool {
+func mapsTo(p *FieldPlanner, f crdt.Field, local model.Tuple, r *Register) bool {
 	wanted, ok := r.readable()
 	if !ok {
 		return false
@@ -54,13 +54,13 @@ func mapsTo(p *Planner, f crdt.Field, local model.Tuple, r *Register) bool {
 }
 
 // convertsTo reports whether local values of f convert to val.
-func convertsTo(p *Planner, f crdt.Field, local model.Tuple, val value.Value) bool {
+func convertsTo(p *FieldPlanner, f crdt.Field, local model.Tuple, val value.Value) bool {
 	converted, problem := p.Sys.Binding.Get(f, local)
 	return problem == nil && converted.Equal(val)
 }
 
 // meaningsOf returns [model.EnumBinding.Meanings] for local values of f.
-func meaningsOf(p *Planner, f crdt.Field, local model.Tuple) []value.Value {
+func meaningsOf(p *FieldPlanner, f crdt.Field, local model.Tuple) []value.Value {
 	if b, ok := enumBinding(p); ok {
 		return b.Meanings(f, local)
 	}
@@ -68,13 +68,13 @@ func meaningsOf(p *Planner, f crdt.Field, local model.Tuple) []value.Value {
 }
 
 // standsFor reports whether val is among the values of an enum that local values of f stand for.
-func standsFor(p *Planner, f crdt.Field, local model.Tuple, val value.Value) bool {
+func standsFor(p *FieldPlanner, f crdt.Field, local model.Tuple, val value.Value) bool {
 	b, ok := enumBinding(p)
 	return ok && slices.ContainsFunc(b.Meanings(f, local), b.Known(f, val).Equal)
 }
 
 // keepsMeaning reports whether after, which converts to val, stands for every value that before does.
-func keepsMeaning(p *Planner, f crdt.Field, before, after model.Tuple, val value.Value) bool {
+func keepsMeaning(p *FieldPlanner, f crdt.Field, before, after model.Tuple, val value.Value) bool {
 	old := meaningsOf(p, f, before)
 	if len(old) == 0 {
 		return convertsTo(p, f, before, val)
@@ -83,25 +83,25 @@ func keepsMeaning(p *Planner, f crdt.Field, before, after model.Tuple, val value
 }
 
 // isFreeText reports whether f is a text or rich text that is not exact.
-func isFreeText(p *Planner, f crdt.Field) bool {
+func isFreeText(p *FieldPlanner, f crdt.Field) bool {
 	field := p.PactField(f)
 	return !field.Exact && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
 }
 
 // hasParts reports whether f is an address or a list of items.
-func hasParts(p *Planner, f crdt.Field) bool {
+func hasParts(p *FieldPlanner, f crdt.Field) bool {
 	return p.PactField(f).Type.HasParts()
 }
 
 // differsOnlyInForm reports whether two local values of f differ at most in case, spacing or markup.
-func differsOnlyInForm(p *Planner, f crdt.Field, a, b model.Tuple) bool {
+func differsOnlyInForm(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	return model.EqualNormalized(a, b, p.Locals(f)) || sameConverted(p, f, a, b)
 }
 
 // sameConverted reports whether both local values convert to the same pact value, if f has a type
 // that systems parse and return in their own encoding: rich text, a structured value, a set element, or the
 // value of an SQL column.
-func sameConverted(p *Planner, f crdt.Field, a, b model.Tuple) bool {
+func sameConverted(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	field, ok := p.Pact.Field(f)
 	parsed := ok && (field.Type == pact.TypeRichText || field.Type == pact.TypeMoney || field.Type.HasParts() || field.Exact || hasSQLForm(a) || hasSQLForm(b))
 	if _, isElement := f.ElementOf(); !parsed && !isElement {
@@ -129,7 +129,7 @@ func sameDocuments(a, b model.Tuple) bool {
 // valueIgnored reports whether the system stored a different value from the written one, not just a
 // normalized form. For example, some systems give every new record the initial status and accept
 // another one only in an update.
-func valueIgnored(p *Planner, f crdt.Field, observed, want model.Tuple) bool {
+func valueIgnored(p *FieldPlanner, f crdt.Field, observed, want model.Tuple) bool {
 	if _, ok := p.Pact.FieldForRegister(f); !ok || isFreeText(p, f) || sameDocuments(observed, want) {
 		return false
 	}
@@ -146,7 +146,7 @@ func valueIgnored(p *Planner, f crdt.Field, observed, want model.Tuple) bool {
 
 // differsInSubstance reports whether two local values of f are texts with other letters or digits, or other dates. No
 // normalization explains such a difference.
-func differsInSubstance(p *Planner, f crdt.Field, a, b model.Tuple) bool {
+func differsInSubstance(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	field := p.PactField(f)
 	if !isFreeText(p, f) && field.Type != pact.TypeDate {
 		return false
@@ -167,7 +167,7 @@ func differsInSubstance(p *Planner, f crdt.Field, a, b model.Tuple) bool {
 }
 
 // textWasDropped reports whether a text was written, but the system stored none.
-func textWasDropped(p *Planner, f crdt.Field, stored, want model.Tuple) bool {
+func textWasDropped(p *FieldPlanner, f crdt.Field, stored, want model.Tuple) bool {
 	for _, v := range stored.All() {
 		if !v.IsNull() {
 			return false
@@ -176,7 +176,7 @@ func textWasDropped(p *Planner, f crdt.Field, stored, want model.Tuple) bool {
 	return isFreeText(p, f) && differsInSubstance(p, f, stored, want)
 }
 
-func withUnmappedParts(p *Planner, f crdt.Field, val value.Value, r *Register) value.Value {
+func withUnmappedParts(p *FieldPlanner, f crdt.Field, val value.Value, r *Register) value.Value {
 	return WithUnmappedParts(p.BindingOf(p.System), p.Pact, f, val, r)
 }
 
@@ -223,7 +223,7 @@ func addUnmapped(v, full value.Value, mapped []string) value.Value {
 }
 
 // needsNoWrite reports whether the local values of f would stay as they are if the pact had the value v.
-func needsNoWrite(p *Planner, f crdt.Field, v value.Value, observed model.Tuple) bool {
+func needsNoWrite(p *FieldPlanner, f crdt.Field, v value.Value, observed model.Tuple) bool {
 	local := observed.Map()
 	writes, problem := put(p, f, v, local)
 	return problem == nil && len(model.ChangedValues(writes, local)) == 0

@@ -157,22 +157,22 @@ func (p *Planner) ApplyBrake(kind model.BrakeKind, h model.Hold) (stopped bool) 
 }
 
 // fieldHold is Hold for a field of the record.
-func fieldHold(p *Planner, f crdt.Field) (model.Hold, bool) { return p.Hold(p.Shadow.ID, f) }
+func fieldHold(p *FieldPlanner, f crdt.Field) (model.Hold, bool) { return p.Hold(p.Shadow.ID, f) }
 
 // isFieldSkipped reports whether f has a hold whose change an operator has discarded.
-func isFieldSkipped(p *Planner, f crdt.Field) bool {
+func isFieldSkipped(p *FieldPlanner, f crdt.Field) bool {
 	h, held := fieldHold(p, f)
 	return held && p.IsSkipped(&h)
 }
 
 // openFieldHold is OpenHold for a field of the record. The key defaults to the shadow's.
-func openFieldHold(p *Planner, h model.Hold) {
+func openFieldHold(p *FieldPlanner, h model.Hold) {
 	h.Record, h.Key = p.Shadow.ID, cmp.Or(h.Key, p.Shadow.Key)
 	p.OpenHold(h)
 }
 
 // closeFieldHold is CloseHold for a field of the record.
-func closeFieldHold(p *Planner, f crdt.Field) { p.CloseHold(p.Shadow.ID, f) }
+func closeFieldHold(p *FieldPlanner, f crdt.Field) { p.CloseHold(p.Shadow.ID, f) }
 
 // SetSearch stores the progress of a refused create, or deletes it if search is nil.
 func (p *Planner) SetSearch(id crdt.RecordID, search *agentv1.CreateSearch) {

@@ -108,8 +108,7 @@ func (p *Planner) StartWrite(in *Intent, w connectors.Write) {
 func (p *Planner) Start(a StartWrite) {
 	a.Intent.State, a.Write.Quiet = IntentInFlight, !p.Sys.Capabilities.Table && isQuietWrite(p, a.Intent) // a table notifies nobody
 	p.edit(a.Intent.Record).Write = a.Intent
-	p.starts = append(p.starts, a)
-	p.Do(&p.starts[len(p.starts)-1])
+	p.Do(a)
 }
 
 // ConditionalWrite addresses an intent and its write to the record that was read. If the system supports that, the write fails when
@@ -232,15 +231,15 @@ func backfillBounds(p *Planner, id crdt.RecordID) (created, marked, connected in
 }
 
 // isBackfill reports whether a load of existing records has shared the record, and not an edit.
-func isBackfill(p *Planner) bool {
-	_, marked, _ := backfillBounds(p, p.Shadow.ID)
+func isBackfill(p *FieldPlanner) bool {
+	_, marked, _ := backfillBounds(p.Planner, p.Shadow.ID)
 	return marked > 0
 }
 
 // backfilledUntil returns the time, on the hub's clock, up to which the content of the record certainly counts as backfill, or 0
 // if none does.
-func backfilledUntil(p *Planner) int64 {
-	created, marked, connected := backfillBounds(p, p.Shadow.ID)
+func backfilledUntil(p *FieldPlanner) int64 {
+	created, marked, connected := backfillBounds(p.Planner, p.Shadow.ID)
 	if p.Times.GetClockSetBack() {
 		connected = 0
 	}

@@ -31,7 +31,7 @@ func ReleaseTargets(t *txn.Txn, system string, id crdt.RecordID) error {
 
 // ExplainRefusal sets TargetMissing and Arrived for the optional references that the refused create in left out. A system may require
 // one for some records, such as the parent of a subtask. blamed is the local field that its error names.
-func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, blamed string, facts *plan.SharedFacts) error {
+func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, blamed string, facts *plan.RefusedReferences) error {
 	p, b := t.PactOf(system), t.BindingOf(system)
 	for _, r := range plan.MappedRefs(&t.Env, p, system) {
 		h, _, err := waits.LoadHold(t, system, in.Record, r.Field.Name)

@@ -16,7 +16,7 @@ import (
 
 // LoadTargets adds to p.Targets what the references resolve to that the rules may come across: those in the read rec, which may be
 // nil, in its history, and in the facts about the record p.ID.
-func LoadTargets(t *txn.Txn, p *plan.Planner, rec *connectors.Record) error {
+func LoadTargets(t *txn.Txn, p *plan.FieldPlanner, rec *connectors.Record) error {
 	referrer := plan.SharedPlace(p.System, p.ID)
 	for _, r := range plan.MappedRefs(&t.Env, p.Pact, p.System) {
 		system := plan.TargetSystem(&t.Env, p.Pact, p.System, r.Ref)
@@ -44,13 +44,13 @@ func LoadTargets(t *txn.Txn, p *plan.Planner, rec *connectors.Record) error {
 }
 
 // writesOf returns all writes of the record that a rule may look at.
-func writesOf(p *plan.Planner) []*plan.Intent {
+func writesOf(p *plan.FieldPlanner) []*plan.Intent {
 	r := p.Record(p.ID)
 	return slices.DeleteFunc(append([]*plan.Intent{r.Write, p.Suspended, p.LastWrite}, r.Unconfirmed...), func(in *plan.Intent) bool { return in == nil })
 }
 
 // localValues returns the local values that a field has or had. For a set, each has one item.
-func localValues(p *plan.Planner, field *pact.Field, rec *connectors.Record) (all []model.Tuple) {
+func localValues(p *plan.FieldPlanner, field *pact.Field, rec *connectors.Record) (all []model.Tuple) {
 	rec = cmp.Or(rec, new(connectors.Record))
 	locals := p.BindingOf(p.System).Locals(field.Name)
 	if field.Type.IsSet() {
@@ -77,7 +77,7 @@ func localValues(p *plan.Planner, field *pact.Field, rec *connectors.Record) (al
 }
 
 // sharedValues returns the records that the reference r points to in the versions of its field that are still known.
-func sharedValues(p *plan.Planner, r plan.MappedRef) (ids []crdt.RecordID) {
+func sharedValues(p *plan.FieldPlanner, r plan.MappedRef) (ids []crdt.RecordID) {
 	add := func(v value.Value) { ids = append(ids, lists.Map(r.ValuesIn(v), plan.RecordIDOf)...) }
 	addElement := func(f crdt.Field, local value.Value) {
 		if set, isElement := f.ElementOf(); isElement && set == r.Field.Name {

@@ -311,7 +311,7 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 	if err != nil {
 		return nil, err
 	}
-	err = pipeline.RunWithEntries(t, rc.System, sh.ID, func(p *plan.Planner) { keys = append(keys, entries.Unwritten(p)...) })
+	err = pipeline.RunWithEntries(t, rc.System, sh.ID, func(p *entries.Planner) { keys = append(keys, entries.Unwritten(p)...) })
 	return keys, err
 }
 

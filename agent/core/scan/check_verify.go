@@ -185,9 +185,9 @@ func (c check) repair(s verified.Subject, found *verified.Finding) error {
 		switch {
 		case d.Reason != verified.Drifted && d.Reason != verified.Edited || sh == nil:
 		case d.Kind == verified.KindEntry:
-			err = pipeline.RunWithEntries(t, c.system, sh.ID, func(p *plan.Planner) { entries.Distrust(p, d.Field, d.Entry) })
+			err = pipeline.RunWithEntries(t, c.system, sh.ID, func(p *entries.Planner) { entries.Distrust(p, d.Field, d.Entry) })
 		default:
-			err = pipeline.Run(t, c.system, sh.ID, func(p *plan.Planner) { plan.Distrust(p, d.Field, d.Outgoing) })
+			err = pipeline.Run(t, c.system, sh.ID, func(p *plan.FieldPlanner) { plan.Distrust(p, d.Field, d.Outgoing) })
 		}
 		if err != nil {
 			return err

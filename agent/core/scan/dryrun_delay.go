@@ -66,7 +66,7 @@ func whyUncreated(t *txn.Txn, system string, id crdt.RecordID) (verified.Reason,
 		return verified.OneWay, nil
 	}
 	var lacks bool
-	if err := pipeline.Run(t, system, id, func(p *plan.Planner) { lacks = p.LacksKeys(id) }); err != nil || lacks {
+	if err := pipeline.Run(t, system, id, func(p *plan.FieldPlanner) { lacks = p.LacksKeys(id) }); err != nil || lacks {
 		return verified.KeyMissing, err
 	}
 	r, err := links.Register(t, system, id)

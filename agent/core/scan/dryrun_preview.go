@@ -61,12 +61,12 @@ func PreviewCreate(tx store.Tx, cfg *model.Config, nowMillis int64, system strin
 		return out, err
 	}
 	var needed, started bool
-	if err := pipeline.RunCreate(t, system, id, 0, func(p *plan.Planner) { needed, started = lifecycle.PreviewCreate(p) }); err != nil || !needed {
+	if err := pipeline.RunCreate(t, system, id, 0, func(p *lifecycle.CreateInput) { needed, started = lifecycle.PreviewCreate(p) }); err != nil || !needed {
 		return out, err
 	}
 	if out.Record = id; started {
 		out.In.Records = 1
-		if err := pipeline.RunWithEntries(t, system, id, func(p *plan.Planner) { entries.CountIncoming(p, out.In.AddEntry) }); err != nil {
+		if err := pipeline.RunWithEntries(t, system, id, func(p *entries.Planner) { entries.CountIncoming(p, out.In.AddEntry) }); err != nil {
 			return out, err
 		}
 	}

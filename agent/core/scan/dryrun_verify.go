@@ -191,7 +191,7 @@ func verifyUnlinked(t *txn.Txn, rc *plan.Context) (v Verdict, undecided bool, er
 	}
 	ignored := Verdict{Ignored: true, Unshared: !rc.Rec.Deleted}
 	var meant bool
-	if err := pipeline.Inspect(t, *rc, func(p *plan.Planner) { meant = stages.IsMeantToBeShared(p) }); err != nil || !meant {
+	if err := pipeline.InspectUnlinked(t, *rc, func(p *stages.IdentifyInput) { meant = stages.IsMeantToBeShared(p) }); err != nil || !meant {
 		return ignored, false, err
 	}
 	// The agent may have yet to repeat an unlink that a restore has lost.
@@ -199,7 +199,7 @@ func verifyUnlinked(t *txn.Txn, rc *plan.Context) (v Verdict, undecided bool, er
 	if err := links.LoadAdoption(t, rc, &former); err != nil {
 		return v, false, err
 	}
-	err = pipeline.Inspect(t, *rc, func(p *plan.Planner) {
+	err = pipeline.InspectUnlinked(t, *rc, func(p *stages.IdentifyInput) {
 		p.Local.Adoption, p.Local.Undecided = former.Adoption, former.Undecided
 		meant = !stages.StaysUnlinked(p)
 	})
@@ -248,7 +248,7 @@ func compareFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 		return err
 	}
 	var differing []plan.Difference
-	err := pipeline.Inspect(t, *rc, func(p *plan.Planner) { differing = stages.CompareFields(p) })
+	err := pipeline.InspectLinked(t, *rc, func(p *stages.Planners) { differing = stages.CompareFields(p.Fields) })
 	if err != nil {
 		return err
 	}
@@ -267,7 +267,7 @@ func compareContent(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	if err := compareFields(t, rc, v); err != nil {
 		return err
 	}
-	err := pipeline.Inspect(t, *rc, func(p *plan.Planner) { v.Differences = append(v.Differences, entries.Compare(p)...) })
+	err := pipeline.InspectLinked(t, *rc, func(p *stages.Planners) { v.Differences = append(v.Differences, entries.Compare(p.Entries)...) })
 	if err != nil {
 		return err
 	}

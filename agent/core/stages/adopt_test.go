@@ -7,7 +7,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -51,7 +50,7 @@ func TestAdopt(t *testing.T) {
 	scenarios{
 		{"an original needs no second request", given{unshared, manual, original}, adopted},
 		{"nor a backfill", given{unshared, original, old}, adopted},
-		{"nor a decision", given{unshared, original, func(s *facts) { s.Existing, s.Sys.OnExisting = true, model.ChooseAsk }}, adopted},
+		{"nor a decision", given{unshared, original, func(s *facts) { s.Local.Existing, s.Sys.OnExisting = true, model.ChooseAsk }}, adopted},
 		{"it no longer matches", given{unshared, original, unmatched}, waits},
 		{"it is restricted", given{unshared, original, edited("title", value.Text("secret"))}, "hold " + model.CodeRestricted + "; " + waits},
 		{"another customer has it now", given{unshared, original, claimed}, "hold " + model.CodeOtherPact + "; " + waits},
@@ -103,7 +102,7 @@ func TestCreateAfterAnEarlierSync(t *testing.T) {
 		{"a row is gone", had(row), deleted},
 		{"all rows are", had(row, func(s *facts) { s.State.HasFormerRows = false }), created},
 		{"the table only receives", had(row, func(s *facts) { s.Sys.KeepsDeletes = true }), created},
-	}.run(t, stages.Create)
+	}.run(t, create)
 }
 
 func TestEntriesOfAnAdoptedRecord(t *testing.T) {

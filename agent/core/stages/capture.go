@@ -9,43 +9,83 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-func captureEdits(p *plan.Planner) {
-	open := p.OpenWrite()
-	lifecycle.NoteRowInserted(p)
-	lifecycle.CaptureUndelete(p, open)
-	plan.Rebind(p, open)
-	if p.Sys.ShareNumber {
-		p.SetRegister(plan.NumberOf(p))
-	}
-	p.Unsettled = plan.Capture(p, open, p.Replaced)
-	plan.DiscardSkippedEdits(p, open)
-	entries.Capture(p, open)
-	p.SetUnshared(p.Key(""), false) // after the edits, so that no new copy gets a value that was replaced while the record was not shared
-	plan.ExpireUnconfirmed(p)
+// CaptureInput is what [Capture] reads.
+type CaptureInput struct {
+	*Planners
+	Confirmed *Confirmed
+	// NewTarget is the target of a changed foreign key that is held or has not been read yet, or nil. The row's edits wait for it.
+	NewTarget *plan.Dependency
+	// Deletion is loaded only in the mode Deleted.
+	Deletion plan.LocalDeletion
+}
 
-	sh := p.EditLink()
-	sh.Revision, sh.HistoryID = plan.ReliableRevision(p), plan.LastMark(p.Rec.History)
+// Captured is the result of [Capture].
+type Captured struct {
+	// Continues is true if the record goes on to [Resolve] and [Write].
+	Continues bool
+
+	unsettled  plan.Unsettled     // the edits that are debounced or about to be reverted
+	duplicates []shadow.EntryLink // the entries that a late write has added a second time
+}
+
+// Capture emits ops for what users have changed, and advances the shadow to this read. It is the last stage for a row that needs
+// nothing more, so isUpToDate must be false wherever a rule of [Resolve] or [Write] applies.
+func Capture(p *CaptureInput) (out Captured) {
+	switch {
+	case p.Confirmed.Mode == Deleted:
+		lifecycle.CaptureDelete(p.Fields, p.Deletion)
+	case p.Confirmed.Mode == Paused:
+		captureWithdrawals(p.Planners)
+	case awaitNewTarget(p.Planner, p.ID, p.NewTarget):
+		saveCheckpoint(p.Planners, p.Confirmed.checkpoint)
+	default:
+		out = captureEdits(p.Planners, p.Confirmed.replaced)
+		if out.Continues = !isUpToDate(p.Planners, out.unsettled); !out.Continues {
+			saveCheckpoint(p.Planners, p.Confirmed.checkpoint)
+		}
+	}
+	return out
+}
+
+// captureEdits captures the fields and entries of a record that syncs. replaced is as for [plan.Capture].
+func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
+	open := p.OpenWrite()
+	lifecycle.NoteRowInserted(p.Fields)
+	lifecycle.CaptureUndelete(p.Planner, open)
+	plan.Rebind(p.Fields, open)
+	if p.Sys.ShareNumber {
+		p.SetRegister(plan.NumberOf(p.Planner))
+	}
+	out.unsettled = plan.Capture(p.Fields, open, replaced)
+	plan.DiscardSkippedEdits(p.Fields, open)
+	out.duplicates = entries.Capture(p.Entries, open)
+	p.SetUnshared(p.Key(""), false) // after the edits, so that no new copy gets a value that was replaced while the record was not shared
+	plan.ExpireUnconfirmed(p.Planner)
+
+	sh := p.EditShadow()
+	sh.Revision, sh.HistoryID = plan.ReliableRevision(p.Planner), plan.LastMark(p.Rec.History)
 	sh.Created, sh.Updated = model.Millis(p.Rec.Created), model.Millis(p.Rec.Updated)
 	sh.Generation, sh.Partial = p.Self.Generation, plan.LacksSyncedField(p.Context)
+	return out
 }
 
 // captureWithdrawals handles the withdrawals of a record that is restricted or no longer shared, because the partners still have its content.
-func captureWithdrawals(p *plan.Planner) {
+func captureWithdrawals(p *Planners) {
 	if p.Shadow.State().IsPaused() && !p.Rec.Deleted && !plan.IsReplacedRecord(p.Context) && !plan.IsOlderThanShadow(p.Context) {
-		updateKept(p)
-		entries.WithdrawPaused(p)
+		updateKept(p.Fields)
+		entries.WithdrawPaused(p.Entries)
 	}
 }
 
-// awaitNewTarget reports whether a row, or its changes if it is linked, must not be sent yet, because the target of a new foreign key is held
-// or has not been read. id is the ID of its holds.
-func awaitNewTarget(p *plan.Planner, id crdt.RecordID) bool {
-	d := p.NewTarget
+// awaitNewTarget reports whether a row, or its changes if it is linked, must not be sent yet, because the target d of a new foreign key is
+// held or has not been read. d may be nil. id is the ID of the row's holds.
+func awaitNewTarget(p *plan.Planner, id crdt.RecordID, d *plan.Dependency) bool {
 	if d != nil {
 		p.AwaitDependency(p.LocalHold(id, model.CodeRefWaiting, "not sent yet: field "+string(d.Field)+" refers to "), d)
 	} else if len(p.Sys.KeyTargets) > 0 && !p.DryRun {
@@ -65,12 +105,13 @@ func IsRecentCommand(nowMillis int64, st *agentv1.SystemState, at time.Time, ahe
 	return st.CommandsMillis != 0 && model.Millis(at) > max(st.CommandsMillis, nowMillis-MaxCommandAge.Milliseconds())
 }
 
-// collectCommands stores the commands that staff have written in the record's notes, and their failed attempts at one.
-func collectCommands(p *plan.Planner) {
+// collectCommands stores the commands that staff have written in the record's notes, and their failed attempts at a command.
+// mayLink is true if a field that names the record's counterpart counts as a command to link the two.
+func collectCommands(p *plan.Planner, mayLink bool) {
 	if !p.Sys.Commands || p.Rec.Deleted {
 		return
 	}
-	if note, ok := linkInField(p); ok && p.Shadow == nil && !p.Local.Excluded {
+	if note, ok := linkInField(p); ok && mayLink {
 		p.Do(plan.AddCommand{Note: &note})
 	}
 	for i, c := range slices.Concat(plan.Notes(p.Rec), p.Rec.Comments()) {

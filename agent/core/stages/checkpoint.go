@@ -7,9 +7,27 @@ import (
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
+
+// checkpointState is what [Confirm] notes for saveCheckpoint, which runs at the end of the read.
+type checkpointState struct {
+	// before has the fields that the link register depends on, as they were before this read changed the shadow.
+	before []fieldState
+	// published is true if this read has published a checkpoint already.
+	published bool
+	// needed is true if this read must publish a checkpoint even if no field changes.
+	needed bool
+}
+
+// fieldState is the part of a field's shadow that a checkpoint describes.
+type fieldState struct {
+	Field    crdt.Field
+	Observed shadow.Values
+	Version  crdt.OpID
+}
 
 // currentCheckpoint returns the checkpoint of the shadow as it is now. It leaves out fields
 // whose local edit is held unpublished, so that a rebuilt store captures that edit again.
@@ -31,7 +49,6 @@ func currentCheckpoint(p *plan.Planner) *model.Checkpoint {
 
 // emitFirstCheckpoint emits a record's link, with the checkpoint of its shadow if the system needs one.
 func emitFirstCheckpoint(p *plan.Planner) {
-	p.LinkDue, p.Checkpointed = plan.LinkNotDue, true
 	if p.KeepsPosition(p.System) {
 		p.Do(plan.PublishPlainLink)
 		return
@@ -41,13 +58,13 @@ func emitFirstCheckpoint(p *plan.Planner) {
 	p.Do(plan.PublishLink{Value: first.LinkValue(model.LinkOf(p.Shadow))})
 }
 
-func stateOf(p *plan.Planner, f crdt.Field) plan.FieldState {
+func stateOf(p *plan.Planner, f crdt.Field) fieldState {
 	sh := p.Shadow.Field(f)
-	return plan.FieldState{Field: f, Observed: sh.Observed, Version: sh.Version.ID}
+	return fieldState{Field: f, Observed: sh.Observed, Version: sh.Version.ID}
 }
 
-// appendStates appends the state of each mapped field that the link register depends on.
-func appendStates(states []plan.FieldState, p *plan.Planner) []plan.FieldState {
+// fieldStates returns the state of each mapped field that the link register depends on.
+func fieldStates(p *plan.Planner) (states []fieldState) {
 	keyOnly := p.KeepsPosition(p.System)
 	for _, f := range p.Sys.Binding.Fields() {
 		if !keyOnly || slices.Contains(p.Pact.Key, f) {
@@ -58,32 +75,32 @@ func appendStates(states []plan.FieldState, p *plan.Planner) []plan.FieldState {
 }
 
 // saveCheckpoint publishes a new checkpoint if a rebuilt store would need it.
-func saveCheckpoint(p *plan.Planner) {
-	before, force := p.Before, p.NeedsCheckpoint
-	unchanged := !force && !slices.ContainsFunc(before, func(was plan.FieldState) bool { return stateOf(p, was.Field) != was })
-	if unchanged && p.Checkpointed {
+func saveCheckpoint(p *Planners, state checkpointState) {
+	before, force := state.before, state.needed
+	unchanged := !force && !slices.ContainsFunc(before, func(was fieldState) bool { return stateOf(p.Planner, was.Field) != was })
+	if unchanged && state.published {
 		return
 	}
 	if p.KeepsPosition(p.System) {
-		changed := func(was plan.FieldState) bool { return p.DesiredID(p.Key(was.Field)) != was.Version }
-		if force || !p.Checkpointed && slices.ContainsFunc(before, changed) { // only the key and the exemption concern its link
+		changed := func(was fieldState) bool { return p.DesiredID(p.Key(was.Field)) != was.Version }
+		if force || !state.published && slices.ContainsFunc(before, changed) { // only the key and the exemption concern its link
 			p.Do(plan.PublishPlainLink)
 		}
 		return
 	}
 	published := p.Published()
 	if published.Link.IsZero() && p.Sys.Capabilities.Table { // the link was implied under an earlier setup
-		emitFirstCheckpoint(p)
+		emitFirstCheckpoint(p.Planner)
 		return
 	}
 	saved := published.Checkpoint
 	if saved == nil || unchanged && !saved.IsMissing() {
 		return
 	}
-	current := currentCheckpoint(p)
+	current := currentCheckpoint(p.Planner)
 	needed := force
 	for _, was := range before {
-		f, now := was.Field, stateOf(p, was.Field)
+		f, now := was.Field, stateOf(p.Planner, was.Field)
 		changed := now != was
 		if needed || !changed && !saved.IsMissing() {
 			continue
@@ -95,13 +112,13 @@ func saveCheckpoint(p *plan.Planner) {
 		if fresh, ok := current.Field(f); !ok || fresh == old || !changed && !saved.IsMissing() {
 			continue
 		}
-		needed = !historyExplains(p, f, changed)
+		needed = !historyExplains(p.Fields, f, changed)
 	}
 	if !needed {
 		return
 	}
-	current.Respelled = listRespellings(p)
-	current.Copies = keylessCopies(p)
+	current.Respelled = listRespellings(p.Planner)
+	current.Copies = keylessCopies(p.Entries)
 	link := &published.Link
 	// The stamp stays in the same millisecond, because other code reads it as the time of linking.
 	p.Overwrite(link, &plan.Op{
@@ -133,11 +150,11 @@ func listRespellings(p *plan.Planner) []model.Respelling {
 }
 
 // keylessCopies returns the value of [model.Checkpoint.Copies].
-func keylessCopies(p *plan.Planner) []string {
+func keylessCopies(p *entries.Planner) []string {
 	if len(p.Rec.Comments()) == 0 {
 		return nil
 	}
-	items := p.Entries.Links.In(connectors.Comments)
+	items := p.Links.In(connectors.Comments)
 	var copies []string
 	for _, c := range p.Rec.Comments() {
 		if link, linked := items[c.Key]; linked && entries.IsKeylessOwnComment(connectors.Comments, &c) {
@@ -162,7 +179,7 @@ func needsCheckpoint(p *plan.Planner, in *plan.Intent) bool {
 
 // historyExplains reports whether a rebuilt store can recover the shadow of f from the
 // system's history alone: the value is the agent's own write, and reads back as it was written.
-func historyExplains(p *plan.Planner, f crdt.Field, changed bool) bool {
+func historyExplains(p *plan.FieldPlanner, f crdt.Field, changed bool) bool {
 	locals, sh := p.Locals(f), p.Shadow.Fields.Get(f)
 	if !p.HasHistory(locals) {
 		return false

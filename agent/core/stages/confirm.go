@@ -12,6 +12,56 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// ConfirmInput is what [Confirm] reads.
+type ConfirmInput struct {
+	*Planners
+	// NewLink describes a link that [Identify] or [WriteEnded] has just made. It is zero for an older link.
+	NewLink NewLink
+	// Owner is loaded only if the system may have answered a create with an older record.
+	Owner plan.Ownership
+	// Leftover is true if entry links of an earlier link remain to be deleted.
+	Leftover bool
+	// KeyUsedBefore is as in [lifecycle.RestoreInput].
+	KeyUsedBefore bool
+}
+
+// Confirmed is the result of [Confirm].
+type Confirmed struct {
+	// Mode is what the later stages do with the read.
+	Mode Mode
+	// Findings is for the rules for fields.
+	Findings plan.Findings
+
+	reentered        bool         // the record was out of scope until this read
+	replaced         []crdt.Field // the fields for which the system has stored another value than the agent wrote
+	entryWriteFailed bool         // the last write was of a comment or file, and had no effect
+	checkpoint       checkpointState
+}
+
+// A confirmation is one call of [Confirm], with the result so far.
+type confirmation struct {
+	*ConfirmInput
+	out Confirmed
+	// linkDue says whether a new link is still to be published.
+	linkDue LinkDue
+}
+
+// Confirm decides whether the read of a linked record may be synced. It then settles the agent's open and unconfirmed writes by
+// what the read shows.
+func Confirm(in *ConfirmInput) Confirmed {
+	p := &confirmation{ConfirmInput: in, linkDue: in.NewLink.Due}
+	p.Fields.Recreated, p.out.checkpoint.published = in.NewLink.Recreated, in.NewLink.Checkpointed
+	if p.linkDue != LinkNotDue {
+		lifecycle.AdmitLinked(p.Planner) // the link then has its final exemption, and is published only once
+	}
+	if p.out.Mode = screen(p); p.out.Mode == Synced {
+		p.out.Mode = confirmWrites(p)
+	}
+	publishDueLink(p)
+	p.out.Findings = p.Fields.Findings
+	return p.out
+}
+
 // unfollowIfGone unlinks a follower that is deleted, or whose followed record is erased, and reports whether it did.
 func unfollowIfGone(p *plan.Planner) bool {
 	if !p.Shadow.IsFollower() {
@@ -32,26 +82,26 @@ func unfollowIfGone(p *plan.Planner) bool {
 // before the store was restored from a backup. A lost, a damaged and a stale store then recover in
 // the same way: the record has a link but no shadow (generation 0), and each field that differs from
 // the pact is decided by the record's checkpoint and the system's history.
-func discardStaleShadow(p *plan.Planner) {
+func discardStaleShadow(p *Planners) {
 	if p.IsRebuilding() || p.Shadow.Generation >= p.Self.Generation {
 		return
 	}
-	plan.ForgetStale(p)
+	plan.ForgetStale(p.Fields)
 	p.EditShadow().Generation = 0
 	in := p.OpenWrite()
 	if in != nil && !in.AwaitsDriver() && !in.IsEntryWrite() && !in.AppliesDelete() {
 		p.CloseWrite(in)
 	}
-	entries.UnlinkMissingCopies(p)
-	plan.ExpandSets(p)
+	entries.UnlinkMissingCopies(p.Entries)
+	plan.ExpandSets(p.Fields)
 }
 
 // resetRecreatedShadow drops the parts of an inherited shadow that do not apply to a recreated
 // record. An empty field clears nothing at other sites, a different counter value is held instead
 // of sent as a delta, and any System.OnInitialSync other than newest applies.
-func resetRecreatedShadow(p *plan.Planner) {
+func resetRecreatedShadow(p *confirmation) {
 	in := p.OpenWrite()
-	plan.ExpandSets(p)
+	plan.ExpandSets(p.Fields)
 	b := p.Sys.Binding
 	for _, f := range b.Fields() {
 		observed, complete := p.Observed(f)
@@ -60,7 +110,7 @@ func resetRecreatedShadow(p *plan.Planner) {
 			continue
 		}
 		switch val, problem := b.Get(f, observed); {
-		case p.Revived && !model.IsCounter(p.Pact, f): // revive emits it
+		case p.NewLink.Revived && !model.IsCounter(p.Pact, f): // revive emits it
 		case problem == nil && val.IsNull(), p.Sys.OnInitialSync != "" && p.Sys.OnInitialSync != model.InitialSyncNewest:
 			p.EditShadow().Fields.Delete(f)
 			if written {
@@ -68,64 +118,67 @@ func resetRecreatedShadow(p *plan.Planner) {
 				p.SaveWrite(in)
 			}
 		case model.IsCounter(p.Pact, f):
-			plan.HoldAmbiguousCounter(p, f, crdt.OpID{})
+			plan.HoldAmbiguousCounter(p.Fields, f, crdt.OpID{})
 		}
 	}
 }
 
 // screen returns what may be done with a read, as far as that does not depend on the agent's writes or on the gate.
-func screen(p *plan.Planner) plan.Mode {
+func screen(p *confirmation) Mode {
 	if p.IsErased(p.Key("")) {
 		publishDueLink(p) // the erasure replaces it
 		p.Do(plan.EraseAgain)
-		return plan.Ignored
+		return Ignored
 	}
 	adopt(p)
-	collectCommands(p)
+	collectCommands(p.Planner, false)
 	switch {
-	case unfollowIfGone(p), repeatUnlink(p), lifecycle.RevokeIfUpserted(p):
-		return plan.Ignored
+	case unfollowIfGone(p.Planner), repeatUnlink(p.Planner):
+		return Ignored
+	case lifecycle.RevokeIfUpserted(p.Planner, p.Owner):
+		p.linkDue = LinkNotDue
+		return Ignored
 	case !isComparable(p):
-		return plan.Paused
+		return Paused
 	case p.Rec.Deleted:
-		return plan.Deleted
-	case lifecycle.MarkPresent(p), releaseIfReinserted(p):
-		return plan.Ignored
+		return Deleted
+	case lifecycle.MarkPresent(p.Planner), releaseIfReinserted(p):
+		return Ignored
 	}
-	discardStaleShadow(p)
+	discardStaleShadow(p.Planners)
 	p.Do(plan.IndexReferences)
-	return plan.Synced
+	return Synced
 }
 
 // adopt finishes what [Identify] has decided for a record with the natural key of one that was deleted or is missing.
-func adopt(p *plan.Planner) {
-	if p.Recreated {
+func adopt(p *confirmation) {
+	if p.NewLink.Recreated {
 		resetRecreatedShadow(p)
 	}
 	switch {
-	case p.Revived && p.Inherited && !p.Recreated: // it has only moved
-		lifecycle.EmitUndelete(p, new(p.Life(p.ID)))
-	case p.Revived:
+	case p.NewLink.Revived && p.NewLink.Inherited && !p.NewLink.Recreated: // it has only moved
+		lifecycle.EmitUndelete(p.Planner, new(p.Life(p.ID)))
+	case p.NewLink.Revived:
 		revive(p)
 	}
 }
 
 // revive undeletes a shared record because a new local record has its natural key. It emits every mapped field, including empty ones,
 // on top of the known versions, so that no value of the deleted record survives.
-func revive(p *plan.Planner) {
-	lifecycle.EmitCreated(p, new(p.Life(p.ID))) // first, because the hub treats an edit of a deleted record as a conflict
-	plan.ExpandSets(p)
+func revive(p *confirmation) {
+	lifecycle.EmitCreated(p.Planner, new(p.Life(p.ID))) // first, because the hub treats an edit of a deleted record as a conflict
+	plan.ExpandSets(p.Fields)
 	if in := p.OpenWrite(); in != nil {
 		confirmWrite(p, in)
 	}
-	plan.EmitRevived(p)
-	p.LinkDue = plan.PlainLinkDue
-	reportShared(p)
+	plan.EmitRevived(p.Fields)
+	p.linkDue = PlainLinkDue
+	reportShared(p.Planner)
 }
 
 // isComparable prepares a read for comparison with the shadow. It reports false if the record is restricted, may be another record
 // than the linked one, or was restored from a backup.
-func isComparable(p *plan.Planner) bool {
+func isComparable(p *confirmation) bool {
 	if p.Leftover { // an earlier link's entries are deleted in batches
 		p.Do(plan.DropLeftovers)
 		p.Requeue()
@@ -134,23 +187,23 @@ func isComparable(p *plan.Planner) bool {
 	if p.Shadow.Generation < p.Self.Generation && p.LacksKeys(p.ID) { // recovering the shadow needs the pact's values
 		return false
 	}
-	if plan.SaveNumber(p); lifecycle.ApplyRestriction(p) {
+	if plan.SaveNumber(p.Planner); lifecycle.ApplyRestriction(p.Planner) {
 		return false
 	}
-	if plan.ExpandSets(p); lifecycle.HoldReusedKey(p) {
+	if plan.ExpandSets(p.Fields); lifecycle.HoldReusedKey(p.Planner) {
 		return false
 	}
-	if plan.ForgetRecreatedFields(p) {
-		plan.ExpandSets(p)
+	if plan.ForgetRecreatedFields(p.Fields) {
+		plan.ExpandSets(p.Fields)
 	}
-	restore := lifecycle.DetectRestore(p)
-	p.Released = restore == lifecycle.RestoreAccepted
+	restore := lifecycle.DetectRestore(&lifecycle.RestoreInput{Planner: p.Planner, Fields: p.Fields, Entries: p.Entries, KeyUsedBefore: p.KeyUsedBefore})
+	p.Fields.RestoreAccepted = restore == lifecycle.RestoreAccepted
 	return restore != lifecycle.RestorePending
 }
 
 // releaseIfReinserted handles a linked record that exists again after another site's delete was applied, in a system that reuses local
 // keys. With a natural key, it revives the deleted one. With a primary key it is a new record, and the result is true.
-func releaseIfReinserted(p *plan.Planner) bool {
+func releaseIfReinserted(p *confirmation) bool {
 	if len(p.Pact.Key) == 0 || p.Sys.Capabilities.Archives || !p.Rec.Created.IsZero() { // such a record was restored
 		return false
 	}
@@ -161,7 +214,7 @@ func releaseIfReinserted(p *plan.Planner) bool {
 	case p.Shadow.State() == shadow.Detached: // a tombstone has confirmed it
 		p.CloseWrite(in)
 	case in.State == plan.IntentDone && in.Revision != p.Rec.Revision:
-		lifecycle.ConfirmOwnDelete(p)
+		lifecycle.ConfirmOwnDelete(p.Fields)
 	}
 	if p.Shadow.State() != shadow.Detached {
 		return false
@@ -181,66 +234,69 @@ func releaseIfReinserted(p *plan.Planner) bool {
 }
 
 // confirmWrites finds out which of the agent's writes the read shows, and passes it through the gate.
-func confirmWrites(p *plan.Planner) plan.Mode {
-	p.Before = appendStates(p.Before[:0], p) // no later stage changes the binding's fields
-	if p.Shadow.State().IsOutOfScope() {     // its write may have been suspended
+func confirmWrites(p *confirmation) Mode {
+	p.out.checkpoint.before = fieldStates(p.Planner) // no later stage changes the binding's fields
+	if p.Shadow.State().IsOutOfScope() {             // its write may have been suspended
 		p.ResumeWrite()
 	}
-	if plan.Attribute(p) {
+	ownAccount, wait := plan.Attribute(p.Fields)
+	if wait {
 		p.WaitBriefly("the feed may show that a change under Entente's account was its own")
-		return plan.Ignored
+		return Ignored
 	}
+	p.Fields.OwnAccount = ownAccount
 	wasExempt := p.Shadow.Exempt
-	admission := lifecycle.AdmitLinked(p)
+	admission := lifecycle.AdmitLinked(p.Planner)
 	if admission.Verdict == plan.Admitted {
 		confirmAdmitted(p, p.OpenWrite())
 	} else {
 		confirmSilently(p, p.OpenWrite())
 	}
-	p.NeedsCheckpoint = p.NeedsCheckpoint || wasExempt != p.Shadow.Exempt // the link register has that flag
-	if p.LinkDue == plan.CheckpointDue {
-		emitFirstCheckpoint(p)
-		p.NeedsCheckpoint = p.NeedsCheckpoint && !p.KeepsPosition(p.System) // a plain link has nothing else that could change
-		p.Before = appendStates(p.Before[:0], p)
+	p.out.checkpoint.needed = p.out.checkpoint.needed || wasExempt != p.Shadow.Exempt // the link register has that flag
+	if p.linkDue == CheckpointDue {
+		emitFirstCheckpoint(p.Planner)
+		p.linkDue, p.out.checkpoint.published = LinkNotDue, true
+		p.out.checkpoint.needed = p.out.checkpoint.needed && !p.KeepsPosition(p.System) // a plain link has nothing else that could change
+		p.out.checkpoint.before = fieldStates(p.Planner)
 	}
-	scope := lifecycle.UpdateScope(p, admission, p.OpenWrite())
-	if p.Reentered = scope == lifecycle.Reentered; scope == lifecycle.Excluded {
-		if p.LinkDue == plan.PlainLinkDue && p.Shadow.State().IsOutOfScope() { // it has a null link
-			p.LinkDue = plan.LinkNotDue
+	scope := lifecycle.UpdateScope(p.Fields, admission, p.OpenWrite())
+	if p.out.reentered = scope == lifecycle.Reentered; scope == lifecycle.Excluded {
+		if p.linkDue == PlainLinkDue && p.Shadow.State().IsOutOfScope() { // it has a null link
+			p.linkDue = LinkNotDue
 		}
-		return plan.Paused
+		return Paused
 	}
-	return plan.Synced
+	return Synced
 }
 
 // confirmAdmitted settles the unconfirmed writes, and then the open write in, which may be nil.
-func confirmAdmitted(p *plan.Planner, in *plan.Intent) {
+func confirmAdmitted(p *confirmation, in *plan.Intent) {
 	if in != nil && p.CanRepeat(p.System, in) {
 		p.Do(plan.RepeatWrite{Intent: in})
 		return
 	}
-	late := plan.DetectLateUpdates(p, in)
+	late := plan.DetectLateUpdates(p.Fields, in)
 	for _, f := range late.Overwritten {
 		in.Fields.Delete(f)
 	}
-	p.Replaced = late.Replaced
-	if plan.ReplayForgottenWrites(p, in); in == nil || in.AwaitsDriver() {
+	p.out.replaced = late.Replaced
+	if plan.ReplayForgottenWrites(p.Fields, in); in == nil || in.AwaitsDriver() {
 		return
 	}
-	needed := needsCheckpoint(p, in)
+	needed := needsCheckpoint(p.Planner, in)
 	confirmWrite(p, in)
-	p.NeedsCheckpoint = needed && p.OpenWrite() == nil
+	p.out.checkpoint.needed = needed && p.OpenWrite() == nil
 	if in.Kind == connectors.WriteCreate && p.IsRebuilding() { // the intent is from a backup, and other writes followed
-		plan.ReplayForgottenWrites(p, nil)
+		plan.ReplayForgottenWrites(p.Fields, nil)
 	}
 }
 
 // confirmSilently is confirmWrite for a record that the gate does not admit. If confirming would send or write anything, the write is
 // suspended until the record is back in scope.
-func confirmSilently(p *plan.Planner, in *plan.Intent) {
+func confirmSilently(p *confirmation, in *plan.Intent) {
 	switch {
 	case in == nil || in.AwaitsDriver():
-	case p.Shadow.State().IsOutOfScope(), !in.IsEntryWrite() && !in.AppliesDelete() && (p.CanRepeat(p.System, in) || plan.ConfirmMayEmit(p, in)):
+	case p.Shadow.State().IsOutOfScope(), !in.IsEntryWrite() && !in.AppliesDelete() && (p.CanRepeat(p.System, in) || plan.ConfirmMayEmit(p.Fields, in)):
 		p.SuspendWrite(in)
 	default:
 		confirmWrite(p, in)
@@ -248,39 +304,39 @@ func confirmSilently(p *plan.Planner, in *plan.Intent) {
 }
 
 // confirmWrite determines the outcome of a write from the record's current state. The write stays open if that shows none yet.
-func confirmWrite(p *plan.Planner, in *plan.Intent) {
-	p.LastWrite = in
+func confirmWrite(p *confirmation, in *plan.Intent) {
+	p.Fields.LastWrite = in
 	switch {
 	case in.IsEntryWrite():
-		entries.ConfirmWrite(p, in)
+		p.out.entryWriteFailed = !entries.ConfirmWrite(p.Entries, in)
 	case in.AppliesDelete():
-		lifecycle.ConfirmDeleteWrite(p, in)
+		lifecycle.ConfirmDeleteWrite(p.Planner, in)
 	case in.MayExist:
 		p.CloseWrite(in)
 	case in.Kind == connectors.WriteCreate:
-		lifecycle.SwapLateCreate(p, in)
-		p.Replaced = append(p.Replaced, plan.Confirm(p, in)...)
+		lifecycle.SwapLateCreate(p.Fields, in)
+		p.out.replaced = append(p.out.replaced, plan.Confirm(p.Fields, in)...)
 		p.Notify(effect.Notice{Kind: effect.NoticeCreated, Record: p.ID})
 		p.Note("", journal.Created, crdt.OpID{}, "")
 		p.CloseWrite(in)
 	default:
-		p.Replaced = append(p.Replaced, plan.Confirm(p, in)...)
+		p.out.replaced = append(p.out.replaced, plan.Confirm(p.Fields, in)...)
 		p.Notify(effect.Notice{Kind: effect.NoticeUpdated, Record: p.ID})
 		p.CloseWrite(in)
 	}
 }
 
 // publishDueLink publishes a new link without a checkpoint, unless that is done.
-func publishDueLink(p *plan.Planner) {
-	if p.LinkDue != plan.LinkNotDue {
-		p.LinkDue = plan.LinkNotDue
+func publishDueLink(p *confirmation) {
+	if p.linkDue != LinkNotDue {
+		p.linkDue = LinkNotDue
 		p.Do(plan.PublishPlainLink)
 	}
 }
 
 // CompareFields returns the result of [plan.Compare] for a read of a linked record. Its actions must be discarded.
-func CompareFields(p *plan.Planner) []plan.Difference {
+func CompareFields(p *plan.FieldPlanner) []plan.Difference {
 	plan.ExpandSets(p)
-	plan.Attribute(p) // an unknown author changes a reason, but hides no difference
+	p.OwnAccount, _ = plan.Attribute(p) // an unknown author changes a reason, but hides no difference
 	return plan.Compare(p, p.OpenWrite())
 }

@@ -189,7 +189,7 @@ func TestAuthorNameInBylineIsEscaped(t *testing.T) {
 	for _, name := range []string{"<!--", "```", "_jo_", "Jo <jo@a.example>", "[Jo](a.example)", "[x] y"} {
 		e := comment("pay")
 		e.Author.Name = name
-		got := firstAction[*plan.StartWrite](t, syncedRecord(given{plain, receivedEntry(e)}), sync).Write.Entry.Body
+		got := firstAction[plan.StartWrite](t, syncedRecord(given{plain, receivedEntry(e)}), sync).Write.Entry.Body
 		if got != name+" (Globex): pay" {
 			t.Errorf("%s wrote %q", name, got)
 		}

@@ -13,10 +13,10 @@ import (
 
 // readErasedCopy reports whether the unlinked record is still c, the copy of an erased record, and so must not be shared. Unless an
 // operator keeps it, its delete starts or its task opens.
-func readErasedCopy(p *plan.Planner, c *plan.ErasedCopy) (erased bool) {
+func readErasedCopy(p *IdentifyInput, c *plan.ErasedCopy) (erased bool) {
 	switch staleUntil := c.ClosedMillis + p.Sys.Capabilities.MaxStaleness.Milliseconds(); {
-	case p.Rec.Deleted && !isArchivedCopy(p, c):
-		markCopyDeleted(p, c)
+	case p.Rec.Deleted && !isArchivedCopy(p.Planner, c):
+		markCopyDeleted(p.Planner, c)
 	case c.Is(model.CopyDeleted) && cmp.Or(p.ReadStartMillis, p.Now) <= staleUntil:
 		p.WaitUntil(staleUntil+1, "the system may still return a record that was deleted")
 	case c.IsReplacedBy(p.Env, p.Context):
@@ -55,15 +55,15 @@ func openCopyTask(p *plan.Planner, c *plan.ErasedCopy, reason string) {
 }
 
 // deleteCopyOrAsk starts the delete of the copy, or opens its task or the hold of the brake.
-func deleteCopyOrAsk(p *plan.Planner, c *plan.ErasedCopy) {
-	switch reason := reasonAgainstDelete(p, c); {
+func deleteCopyOrAsk(p *IdentifyInput, c *plan.ErasedCopy) {
+	switch reason := reasonAgainstDelete(p.Planner, c); {
 	case p.Record(c.ID()).Write != nil:
 	case reason != "":
-		openCopyTask(p, c, reason)
-	case p.Deletion.MoreReferrers:
+		openCopyTask(p.Planner, c, reason)
+	case p.Local.Referrers.Unchecked:
 		p.Requeue()
-	case p.Deletion.Referrer != "":
-		openCopyTask(p, c, p.Deletion.Referrer+" refers to it")
+	case p.Local.Referrers.First != "":
+		openCopyTask(p.Planner, c, p.Local.Referrers.First+" refers to it")
 	case !c.Requested && !c.Deleting &&
 		p.ApplyBrake(model.BrakeDeleteIn, c.Hold("but more records were deleted or erased elsewhere within an hour than the limit allows")):
 		p.Do(plan.SaveCopy{Copy: c, State: model.CopyTask})
@@ -71,7 +71,7 @@ func deleteCopyOrAsk(p *plan.Planner, c *plan.ErasedCopy) {
 		c.Deleting = true
 		p.Do(plan.SaveCopy{Copy: c, State: model.CopyState(c.State)})
 		in := &plan.Intent{Kind: connectors.WriteDelete, Record: c.ID()}
-		p.Do(new(p.ConditionalWrite(in, connectors.Write{Permanent: p.Sys.Capabilities.Archives})))
+		p.Do(p.ConditionalWrite(in, connectors.Write{Permanent: p.Sys.Capabilities.Archives}))
 	}
 }
 

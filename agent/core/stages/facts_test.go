@@ -23,6 +23,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
 )
 
 const nowMillis = 1_767_225_600_000
@@ -112,14 +113,33 @@ func (publicEntries) SendsAny() bool                                   { return 
 // facts builds the input of the stages. No store is involved.
 type facts struct {
 	*plan.Planner
+	plan.FieldFacts
+	Entries   plan.EntryFacts
+	Local     plan.LocalFacts
+	Shared    plan.SharedFacts
+	Call      plan.CallFacts
+	Deletion  plan.LocalDeletion
+	Referrers plan.Referrers // of a record that was deleted elsewhere
+
 	received map[crdt.Key]crdt.Register
+}
+
+func (s *facts) planners(confirmed *stages.Confirmed) *stages.Planners {
+	s.EntryLinks = &s.Entries.Links
+	return stages.NewPlanners(s.Planner, &s.FieldFacts, &s.Entries, confirmed)
+}
+
+func (s *facts) fields() *plan.FieldPlanner { return s.planners(&stages.Confirmed{}).Fields }
+
+func (s *facts) call() *stages.CallInput {
+	return &stages.CallInput{Planners: s.planners(&stages.Confirmed{}), Call: s.Call}
 }
 
 // given lists changes of syncedRecord.
 type given []func(*facts)
 
 // syncedRecord returns a record whose read, shadow and registers agree. Its versions are from globex.
-func syncedRecord(changes given) *plan.Planner {
+func syncedRecord(changes given) *facts {
 	ops := &pact.Pact{Name: "ops", Version: 1, Record: "ticket", Members: sites, Deletes: sites, Fields: []pact.Field{
 		{Name: "attachments", Type: pact.TypeAttachments},
 		{Name: "comments", Type: pact.TypeComments},
@@ -148,12 +168,12 @@ func syncedRecord(changes given) *plan.Planner {
 				State: &agentv1.SystemState{}, Allowed: plan.Allowances{CreateOut: 9, CreateIn: 9, ChangeOut: 9, ChangeIn: 9, DeleteOut: 9, DeleteIn: 9},
 			},
 			NextSeq: 1, Records: map[crdt.RecordID]*plan.Record{},
-			Shared: plan.SharedFacts{Placement: plan.Placement{Placement: model.Placement{Interest: model.Tolerated}}},
-			Entries: plan.EntryFacts{
-				Children: map[crdt.RecordID][]crdt.RecordID{}, Sums: map[plan.FileKey]plan.FileSum{}, Fetched: map[crdt.RecordID]bool{}, Transfers: map[model.Item]uint64{},
-			},
 		},
 	}}
+	s.Shared.Placement.Interest = model.Tolerated
+	s.Entries = plan.EntryFacts{
+		Children: map[crdt.RecordID][]crdt.RecordID{}, Sums: map[plan.FileKey]plan.FileSum{}, Fetched: map[crdt.RecordID]bool{}, Transfers: map[model.Item]uint64{},
+	}
 	s.Config.Systems = map[string]model.System{"desk": s.Sys}
 	s.ID = s.LocalID()
 	s.Shadow = &shadow.Record{ID: s.ID, Key: "1", Generation: 1, Binding: 1, Revision: "r1", Rules: model.RuleDigests(s.Sys.Binding)}
@@ -173,7 +193,7 @@ func syncedRecord(changes given) *plan.Planner {
 		change(s)
 	}
 	s.finish()
-	return s.Planner
+	return s
 }
 
 // record returns the facts about an ID.
@@ -204,8 +224,8 @@ func (s *facts) finish() {
 	s.Rec = s.Sys.Binding.WithNumberAndURL(s.Rec)
 	for collection, all := range s.Rec.Children {
 		for i := range all {
-			s.record(entries.LocalEntryID(s.Planner, s.Rec.Key, collection, &all[i], false))
-			s.record(entries.LocalEntryID(s.Planner, s.Rec.Key, collection, &all[i], true))
+			s.record(entries.LocalEntryID(&entries.Planner{Planner: s.Planner}, s.Rec.Key, collection, &all[i], false))
+			s.record(entries.LocalEntryID(&entries.Planner{Planner: s.Planner}, s.Rec.Key, collection, &all[i], true))
 		}
 	}
 	for _, r := range s.Records {
@@ -288,19 +308,29 @@ func unshared(s *facts) {
 }
 
 // sync runs the stages for a read, as package pipeline does.
-func sync(p *plan.Planner) {
-	if p.Shadow == nil {
-		stages.Identify(p)
-		return // the others need the facts of the new link
+func sync(s *facts) {
+	if s.Shadow == nil {
+		s.FormerLink = s.Local.Adoption
+		stages.Identify(&stages.IdentifyInput{Planners: s.planners(&stages.Confirmed{}), Local: s.Local})
+		return // the other stages need the facts of the new link
 	}
-	p.SetShadow(p.Shadow)
-	if stages.Confirm(p); p.Mode != plan.Ignored {
-		stages.Capture(p)
+	s.SetShadow(s.Shadow)
+	confirmed := stages.Confirm(&stages.ConfirmInput{Planners: s.planners(&stages.Confirmed{}), Owner: s.Local.Ownership})
+	if confirmed.Mode == stages.Ignored {
+		return
 	}
-	if p.Mode == plan.Synced {
-		stages.Resolve(p)
-		stages.Write(p)
+	p := s.planners(&confirmed)
+	captured := stages.Capture(&stages.CaptureInput{Planners: p, Confirmed: &confirmed, Deletion: s.Deletion})
+	if !captured.Continues {
+		return
 	}
+	writable := stages.Resolve(&stages.ResolveInput{Planners: p, Confirmed: &confirmed, Captured: &captured, Deletion: plan.RemoteDeletion{Referrers: s.Referrers}})
+	stages.Write(&stages.WriteInput{Planners: p, Confirmed: &confirmed, Captured: &captured, Writable: writable})
+}
+
+// create runs the stage for a shared record that has no local record.
+func create(s *facts) {
+	stages.Create(&lifecycle.CreateInput{Planner: s.Planner, Fields: s.fields(), Shared: &s.Shared})
 }
 
 func show(f crdt.Field, v value.Value) string {
@@ -364,8 +394,10 @@ func describe(actions []plan.Action) string {
 			add("wait")
 		case plan.Link, plan.LinkCreated:
 			add("link")
+		case plan.AwaitAdoption:
+			add("await adoption")
 		case plan.Task:
-			if text, ok := map[plan.Task]string{plan.AwaitAdoption: "await adoption", plan.KeepUnlinked: "unlink", plan.SeekOriginals: "seek"}[a]; ok {
+			if text, ok := map[plan.Task]string{plan.KeepUnlinked: "unlink", plan.SeekOriginals: "seek"}[a]; ok {
 				add(text)
 			}
 		case plan.MarkUnshared:
@@ -376,7 +408,7 @@ func describe(actions []plan.Action) string {
 			add("look up")
 		case plan.Transfer:
 			add("download")
-		case *plan.StartWrite:
+		case plan.StartWrite:
 			add(describeWrite(&a.Write)...)
 		}
 	}
@@ -402,13 +434,13 @@ func describeInDetail(actions []plan.Action) string {
 			}
 		case plan.KeepOverwritten:
 			line += " " + string(a.Reason)
-		case *plan.StartWrite:
+		case plan.StartWrite:
 			if a.Write.Entry.Internal {
 				line += " internal"
 			}
 		case plan.CloseWrite:
 			line = "settled"
-		case *plan.Notify:
+		case plan.Notify:
 			if a.Kind == effect.NoticeUnsent {
 				line = "report unsent " + string(a.Field)
 			}
@@ -443,7 +475,7 @@ type scenarios []struct {
 	want    string
 }
 
-func (rows scenarios) run(t *testing.T, rules func(*plan.Planner)) {
+func (rows scenarios) run(t *testing.T, rules func(*facts)) {
 	t.Helper()
 	rows.check(t, rules, describe)
 }
@@ -454,7 +486,7 @@ func (rows scenarios) runInDetail(t *testing.T) {
 }
 
 // check also checks that the rules leave the stored shadow and the read as they are.
-func (rows scenarios) check(t *testing.T, rules func(*plan.Planner), describe func([]plan.Action) string) {
+func (rows scenarios) check(t *testing.T, rules func(*facts), describe func([]plan.Action) string) {
 	t.Helper()
 	for _, row := range rows {
 		p, untouched := syncedRecord(row.changes), syncedRecord(row.changes)

@@ -256,6 +256,6 @@ func TestLargeUpdateIsReadFirst(t *testing.T) {
 	scenarios{
 		{"a small update", given{row, received("title", scanner)}, "update title=scanner"},
 		{"a large one", large, ""},
-	}.run(t, func(p *plan.Planner) { stages.WriteFromShadow(p) })
+	}.run(t, func(p *facts) { stages.WriteFromShadow(p.fields()) })
 	scenarios{{"after a read", large, "update title=" + long}}.run(t, sync)
 }

@@ -11,28 +11,72 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Identify decides about a local record that has no link, and reports whether it has one now. It may be the result of the agent's own create,
-// a record that the pact already has, or a new record to share. Otherwise it waits or is ignored.
-func Identify(p *plan.Planner) (linked bool) {
+// IdentifyInput is what [Identify] reads: a local record that has no link.
+type IdentifyInput struct {
+	*Planners
+	Local plan.LocalFacts
+}
+
+// NewLink describes the link that a record has just got. It is zero if the record has no new link.
+type NewLink struct {
+	// Linked is true if the record has been linked.
+	Linked bool
+	// Due says whether [Confirm] must still publish the link.
+	Due LinkDue
+	// Checkpointed is true if the link has been published with a first checkpoint.
+	Checkpointed bool
+	// Existing is as in [plan.LocalFacts].
+	Existing bool
+	// Inherited is true if the record has taken over the link of a missing record with the same natural key.
+	Inherited bool
+	// Recreated is true if that missing record was a different record, and not this record before a move.
+	Recreated bool
+	// Revived is true if the shared record was deleted, and this record brings it back.
+	Revived bool
+}
+
+// LinkDue states whether the link of a record is still to be published.
+type LinkDue uint8
+
+// The values of LinkDue.
+const (
+	// LinkNotDue means that the link is published already.
+	LinkNotDue LinkDue = iota
+	// PlainLinkDue means that the link is to be published without a checkpoint.
+	PlainLinkDue
+	// CheckpointDue means that the link is to be published with a first checkpoint, if the read confirms the record's create.
+	CheckpointDue
+)
+
+// Identify decides about a local record that has no link. The record may be the result of the agent's own create, a record that the
+// pact already has, or a new record to share. In these cases Identify links it, and sets p.ID to its shared record. Otherwise the record
+// waits or is ignored.
+func Identify(p *IdentifyInput) NewLink {
+	out := identify(p)
+	out.Existing = p.Local.Existing
+	return out
+}
+
+func identify(p *IdentifyInput) NewLink {
 	if i := slices.IndexFunc(p.Local.Moves, func(m plan.Move) bool { return mayHaveMoved(p, &m) }); i >= 0 {
 		return followMove(p, &p.Local.Moves[i])
 	}
-	collectCommands(p)
+	collectCommands(p.Planner, !p.Local.Excluded)
 	p.Do(plan.ForgetExisting{Key: p.Rec.Key})
 	if !isCandidate(p) {
-		return false
+		return NewLink{}
 	}
-	switch own, done := lifecycle.FindOwnCreate(p); {
+	switch own, done := lifecycle.FindOwnCreate(p.Fields, p.Local.OwnCreates, p.Local.Ownership); {
 	case done:
-		return false
+		return NewLink{}
 	case own != nil:
 		p.ID = own.Record
 		p.Do(plan.LinkCreated{Intent: own, Key: p.Rec.Key})
-		return true
+		return NewLink{Linked: true}
 	case (p.Rec.CreatedBy.Self || p.Self.IsRecovered()) && !p.IsCaughtUp():
 		// The store may be stale. A counter that is shared twice would double without causing a conflict.
 		p.WaitBriefly("the feed may show that the record was shared before")
-		return false
+		return NewLink{}
 	}
 	if p.Local.Adoption.State != shadow.FormerNone || p.Local.Undecided {
 		return admitFormer(p)
@@ -41,7 +85,7 @@ func Identify(p *plan.Planner) (linked bool) {
 }
 
 // mayHaveMoved reports whether the record that a peer has linked is this one, and has left the peer or may have.
-func mayHaveMoved(p *plan.Planner, m *plan.Move) bool {
+func mayHaveMoved(p *IdentifyInput, m *plan.Move) bool {
 	sh := m.Shadow
 	switch {
 	case p.Rec.Deleted, sh.Created != 0 && sh.Created != model.Millis(p.Rec.Created): // two repositories may use the same keys
@@ -55,10 +99,10 @@ func mayHaveMoved(p *plan.Planner, m *plan.Move) bool {
 }
 
 // followMove gives a record the link that it has in a peer, once that is known to have lost it. Otherwise the partners would get it twice.
-func followMove(p *plan.Planner, m *plan.Move) (linked bool) {
+func followMove(p *IdentifyInput, m *plan.Move) NewLink {
 	if p.ID = m.Shadow.ID; m.Absent && !m.Busy {
 		p.Do(plan.TakeLink{Move: m})
-		return true
+		return NewLink{Linked: true}
 	}
 	if m.Busy {
 		p.Do(plan.DropLeftovers)
@@ -66,11 +110,11 @@ func followMove(p *plan.Planner, m *plan.Move) (linked bool) {
 		p.Do(plan.Wait{Place: plan.LocalPlace(m.Peer, m.Shadow.Key), AtMillis: p.Now})
 	}
 	p.WaitLonger("the record may have been moved here from system " + m.Peer)
-	return false
+	return NewLink{}
 }
 
 // isCandidate reports whether the record could be linked at all: it is no copy of an erased record, no duplicate, not deleted, and not excluded.
-func isCandidate(p *plan.Planner) bool {
+func isCandidate(p *IdentifyInput) bool {
 	if c := p.Local.Copy; c != nil && readErasedCopy(p, c) { // a new record with its natural key must neither reach it nor duplicate it
 		refuse(p, plan.Admission{Verdict: plan.Erased}, !p.Rec.Deleted || p.Sys.Capabilities.Archives)
 		return false
@@ -79,11 +123,11 @@ func isCandidate(p *plan.Planner) bool {
 	if len(p.Sys.KeyTargets) == 0 { // otherwise its age limits the wait for a missing target
 		p.CloseHoldWithCode(p.LocalID(), model.CodeRefWaiting)
 	}
-	if lifecycle.CloseRestrictedUnlinked(p); lifecycle.HandleKnownDuplicate(p) {
+	if lifecycle.CloseRestrictedUnlinked(p.Planner); lifecycle.HandleKnownDuplicate(p.Fields, p.Local.Duplicate) {
 		return false
 	}
 	if archived := (plan.Admission{Verdict: plan.Archived}); p.Rec.Deleted {
-		if lifecycle.ReportMatch(p, p.LocalID(), archived); !lifecycle.IsForgottenCreate(p) {
+		if lifecycle.ReportMatch(p.Planner, p.LocalID(), archived); !lifecycle.IsForgottenCreate(p.Planner) {
 			refuse(p, archived, p.Sys.Capabilities.Archives)
 			return false
 		}
@@ -93,7 +137,7 @@ func isCandidate(p *plan.Planner) bool {
 
 // Candidate returns the ID that an unlinked local record has or would get in the pact. keyMatch reports that the pact has a record with
 // the same natural key.
-func Candidate(p *plan.Planner) (id crdt.RecordID, keyMatch bool) {
+func Candidate(p *IdentifyInput) (id crdt.RecordID, keyMatch bool) {
 	byKey, keyMatch := p.Local.ByKey, p.Local.KeyMatch
 	named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation)
 	switch f := &p.Local.Adoption; {
@@ -119,17 +163,17 @@ func Candidate(p *plan.Planner) (id crdt.RecordID, keyMatch bool) {
 }
 
 // admit passes a record that no open create explains through the gate, and links or shares it.
-func admit(p *plan.Planner) (linked bool) {
+func admit(p *IdentifyInput) NewLink {
 	id, keyMatch := Candidate(p)
 	claim := claimOf(p, id, keyMatch)
 	a := plan.Admit(p.Context, claim)
 	admitted := a.Verdict == plan.Admitted
-	lifecycle.ReportMatch(p, p.LocalID(), a)
-	if message := lifecycle.OtherAgent(p, id); message != "" {
+	lifecycle.ReportMatch(p.Planner, p.LocalID(), a)
+	if message := lifecycle.OtherAgent(p.Planner, id); message != "" {
 		if p.Do(plan.IndexUnlinked{OutOfScope: !admitted}); admitted {
 			p.OpenHold(p.LocalHold(p.LocalID(), model.CodeLinkOtherAgent, message))
 		}
-		return false
+		return NewLink{}
 	}
 	switch {
 	case !admitted:
@@ -138,31 +182,33 @@ func admit(p *plan.Planner) (linked bool) {
 		p.ID = p.Local.Former
 		return link(p, 0)
 	case !p.Local.Erased.IsZero():
-		p.Do(plan.AddErasedCopy)
-		return false
+		p.Do(plan.AddErasedCopy{Erased: p.Local.Erased})
+		return NewLink{}
 	case awaitKeys(p, keyMatch), holdIfNeighborHasRival(p):
-		return false
+		return NewLink{}
 	}
 	switch {
 	case a.Linkable && !keyMatch && p.IsShared(p.ID):
 		return relink(p, claim.Exempt && !a.Matches)
 	case !admitted:
 		refuse(p, a, keyMatch)
-		return false
+		return NewLink{}
+	case keyMatch && debounce(p, p.Pact.Key): // a half-typed key may match the wrong record
+		return NewLink{}
 	case keyMatch:
-		return !debounce(p, p.Pact.Key) && linkByKey(p) // a half-typed key may match the wrong record
+		return linkByKey(p)
 	case debounce(p, p.Sys.Binding.Fields()):
-		return false
+		return NewLink{}
 	case deferSharing(p):
 		p.Do(plan.IndexUnlinked{})
-		return false
+		return NewLink{}
 	}
 	share(p)
-	return true
+	return NewLink{Linked: true, Checkpointed: true}
 }
 
 // claimOf returns the evidence that the record belongs to the pact. id and keyMatch are the results of Candidate.
-func claimOf(p *plan.Planner, id crdt.RecordID, keyMatch bool) (c plan.Claim) {
+func claimOf(p *IdentifyInput, id crdt.RecordID, keyMatch bool) (c plan.Claim) {
 	c.Unselected, c.Continues = awaitsRequest(p), continuesPair(p)
 	// The agent has created such a row for this sync, and has lost its link with the store.
 	if lostLink := p.Local.FormerCertain || !p.Local.Former.IsZero() && !p.Local.Erased.IsZero(); lostLink && p.Origin.FormerOwner == "" {
@@ -190,18 +236,18 @@ func claimOf(p *plan.Planner, id crdt.RecordID, keyMatch bool) (c plan.Claim) {
 
 // awaitsRequest reports whether a record is shared only on request, and nobody has made one. That applies to all records of a manual system,
 // to those of a trial, which must reach only the sync that is tried, and to one that names its counterpart, which needs no copy.
-func awaitsRequest(p *plan.Planner) bool {
-	_, hasCounterpart := linkInField(p)
+func awaitsRequest(p *IdentifyInput) bool {
+	_, hasCounterpart := linkInField(p.Planner)
 	return (p.Sys.Manual && !p.FollowsParent || hasCounterpart || p.Rec.IsTrial()) && !isSelected(p)
 }
 
 // awaitsBackfill reports whether a record is old, and neither a backfill, its shared parent nor a reference to it has selected it.
-func awaitsBackfill(p *plan.Planner) bool {
+func awaitsBackfill(p *IdentifyInput) bool {
 	return p.Sys.PredatesBackfill(p.Rec) && !isSelected(p) && !p.Local.Awaited && !p.FollowsParent
 }
 
 // IsMeantToBeShared reports whether the binding selects an unlinked record, and no operator has excluded it.
-func IsMeantToBeShared(p *plan.Planner) bool {
+func IsMeantToBeShared(p *IdentifyInput) bool {
 	if p.Rec.Deleted || sendsNoFields(p) || p.Local.Excluded || !p.ErasedAs[p.Rec.Key].IsZero() || awaitsBackfill(p) {
 		return false
 	}
@@ -210,21 +256,21 @@ func IsMeantToBeShared(p *plan.Planner) bool {
 }
 
 // refuse handles a record that the gate has refused with a.
-func refuse(p *plan.Planner, a plan.Admission, keyMatch bool) {
+func refuse(p *IdentifyInput, a plan.Admission, keyMatch bool) {
 	p.Do(plan.ForgetUnlinked)
 	p.Do(plan.IndexUnlinked{OutOfScope: true})
 	if keyMatch {
 		for _, id := range p.Local.Blocked {
-			lifecycle.HoldOutOfScope(p, id, a)
+			lifecycle.HoldOutOfScope(p.Fields, id, a, p.Local.Siblings)
 		}
 	}
 	if a.Verdict == plan.Restricted && !sendsNoFields(p) {
-		lifecycle.HoldRestrictedUnlinked(p)
+		lifecycle.HoldRestrictedUnlinked(p.Planner)
 	}
 }
 
 // awaitKeys reports whether the record may belong to a shared one whose encryption key is missing.
-func awaitKeys(p *plan.Planner, keyMatch bool) bool {
+func awaitKeys(p *IdentifyInput, keyMatch bool) bool {
 	if !p.LacksKeys(p.ID) && (keyMatch || !p.Local.SealedKey) {
 		return false
 	}
@@ -236,7 +282,7 @@ func awaitKeys(p *plan.Planner, keyMatch bool) bool {
 // holdIfNeighborHasRival holds the record if another pact has linked a different local record under the same natural key, and one of the
 // two bindings only links what the other creates. Otherwise each pact could choose its own of two duplicates, and both would stand for one
 // record of the partner.
-func holdIfNeighborHasRival(p *plan.Planner) bool {
+func holdIfNeighborHasRival(p *IdentifyInput) bool {
 	rival := p.Local.Rival
 	if rival == nil {
 		return false
@@ -248,7 +294,7 @@ func holdIfNeighborHasRival(p *plan.Planner) bool {
 	return true
 }
 
-func holdDuplicateKey(p *plan.Planner, rival *shadow.Record, message string) {
+func holdDuplicateKey(p *IdentifyInput, rival *shadow.Record, message string) {
 	h := p.LocalHold(p.LocalID(), model.CodeDuplicateKey, message)
 	h.Rival = rival.Key
 	p.OpenHold(h)
@@ -256,8 +302,8 @@ func holdDuplicateKey(p *plan.Planner, rival *shadow.Record, message string) {
 
 // debounce schedules another read of a record that a user created, if any of the given fields changed within its debounce time. It
 // reports whether it did.
-func debounce(p *plan.Planner, mapped []crdt.Field) bool {
-	due := plan.DebounceDeadline(p, mapped)
+func debounce(p *IdentifyInput, mapped []crdt.Field) bool {
+	due := plan.DebounceDeadline(p.Fields, mapped)
 	if due <= p.Now || p.Rec.CreatedBy.Self {
 		return false
 	}
@@ -267,9 +313,9 @@ func debounce(p *plan.Planner, mapped []crdt.Field) bool {
 	return true
 }
 
-// rememberExisting keeps p.Existing for the next read.
-func rememberExisting(p *plan.Planner) {
-	if p.Existing {
+// rememberExisting keeps p.Local.Existing for the next read.
+func rememberExisting(p *IdentifyInput) {
+	if p.Local.Existing {
 		p.Do(plan.AwaitDecision{Kind: model.ExistingReleased, Item: p.Item()})
 	}
 }

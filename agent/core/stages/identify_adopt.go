@@ -15,23 +15,23 @@ import (
 // shared again under its old ID if the gate admits it. Its copies wait for that, and are then linked like any existing record.
 
 // isAdopting reports whether the former link names the record's candidate. A natural key needs none.
-func isAdopting(p *plan.Planner) bool {
+func isAdopting(p *IdentifyInput) bool {
 	f := &p.Local.Adoption
 	return f.State != shadow.FormerNone && len(p.Pact.Key) == 0 && (f.Follows == "" || f.State == shadow.FormerSynced && !p.Local.Selected)
 }
 
 // isSelected reports whether somebody has asked to share the record, in this sync or before.
-func isSelected(p *plan.Planner) bool {
+func isSelected(p *IdentifyInput) bool {
 	return p.Local.Selected || continuesPair(p)
 }
 
 // continuesPair reports whether the record has a former link with the same other side that needs no new request.
-func continuesPair(p *plan.Planner) bool {
+func continuesPair(p *IdentifyInput) bool {
 	return !p.Local.Undecided && p.Local.Adoption.Continues(p.Sys.Manual)
 }
 
 // admitFormer is admit for a record that has had a link, or may have.
-func admitFormer(p *plan.Planner) (linked bool) {
+func admitFormer(p *IdentifyInput) (out NewLink) {
 	f, keyed := &p.Local.Adoption, len(p.Pact.Key) > 0
 	if keyed && !p.State.HasFormerRows {
 		p.Do(plan.NoteFormerRow)
@@ -45,24 +45,24 @@ func admitFormer(p *plan.Planner) (linked bool) {
 		return admit(p)
 	case f.Copy && !p.IsShared(f.Record) && !p.Local.Selected:
 	case f.Follows != "": // Confirm passes the follower through the gate, as after a command
-		linked = link(p, p.Self.Generation)
-		p.EditLink().Follows = shadow.Followed{Record: f.Record, System: f.Follows}
+		out = link(p, p.Self.Generation)
+		p.EditShadow().Follows = shadow.Followed{Record: f.Record, System: f.Follows}
 	default:
-		p.Existing = false // it needs no decision between copying and linking
-		linked = admit(p)
+		p.Local.Existing = false // it needs no decision between copying and linking
+		out = admit(p)
 	}
-	if linked {
-		entries.Adopt(p, f)
+	if out.Linked {
+		entries.Adopt(p.Entries, f)
 		p.Do(plan.FinishAdoption)
 	} else if isAdopting(p) { // so that no second copy is created
-		p.Do(plan.AwaitAdoption)
+		p.Do(plan.AwaitAdoption{Former: f})
 	}
-	return linked
+	return out
 }
 
 // StaysUnlinked reports whether the record is known to have had a link that was ended on purpose. It needs the facts of the
 // former link. After a restore, only the record's notes may show that end.
-func StaysUnlinked(p *plan.Planner) bool {
+func StaysUnlinked(p *IdentifyInput) bool {
 	f := p.Local.Adoption
 	if f.State == shadow.FormerNone || p.Local.Undecided {
 		return false
@@ -70,7 +70,7 @@ func StaysUnlinked(p *plan.Planner) bool {
 	if f.State == shadow.FormerLost {
 		f.EndedMillis = 0
 	}
-	return f.State == shadow.FormerUnlinked || !p.Local.Selected && notesShowUnlink(p, f.EndedMillis)
+	return f.State == shadow.FormerUnlinked || !p.Local.Selected && notesShowUnlink(p.Planner, f.EndedMillis)
 }
 
 // notesShowUnlink reports whether staff or an operator have unlinked the record after a time, and no command has linked it again.

@@ -16,19 +16,19 @@ import (
 )
 
 // link links the record to p.ID, and publishes that. See [plan.Planner.Link] for generation.
-func link(p *plan.Planner, generation uint64) (linked bool) {
+func link(p *IdentifyInput, generation uint64) NewLink {
 	p.Link(p.Rec.Key, generation)
 	p.Do(plan.PublishPlainLink)
-	return true
+	return NewLink{Linked: true}
 }
 
 // relink links the record to one that the pact already has. Every field then goes through initial sync. If that has another local record,
 // this one is marked as unlinked instead.
-func relink(p *plan.Planner, exempt bool) (linked bool) {
+func relink(p *IdentifyInput, exempt bool) NewLink {
 	if hasLocalRecord(p) { // an operator has linked it; the register no longer shows the unlink of this one
 		p.Journal(p.ID, journal.Line{Kind: journal.Unlinked, Note: "unlinked from " + string(p.Rec.Key)})
 		p.Do(plan.Exclude)
-		return false
+		return NewLink{}
 	}
 	generation := p.Self.Generation
 	if r := p.LinkRegister(p.ID); p.Rec.CreatedBy.Self && r.IsZero() && !isAdopting(p) {
@@ -36,103 +36,103 @@ func relink(p *plan.Planner, exempt bool) (linked bool) {
 	}
 	link(p, generation)
 	p.EditShadow().Exempt = exempt
-	return true
+	return NewLink{Linked: true}
 }
 
 // hasLocalRecord reports whether p.ID is linked to a local record that is not known to be deleted or missing.
-func hasLocalRecord(p *plan.Planner) bool {
+func hasLocalRecord(p *IdentifyInput) bool {
 	sh, code := p.Record(p.ID).Shadow, p.HoldCode(p.ID)
 	return sh != nil && !sh.State().IsDetached() && code != model.CodeNotFound && code != model.CodeMaybeMoved
 }
 
 // linkByKey links the record to p.ID, which has the same natural key. If that is linked to another existing record, it opens a hold instead.
-func linkByKey(p *plan.Planner) (linked bool) {
+func linkByKey(p *IdentifyInput) NewLink {
 	switch r := p.Record(p.ID); {
 	case r.Write != nil && (r.Write.AwaitsDriver() || r.Write.Kind == connectors.WriteCreate):
 		p.Do(plan.IndexUnlinked{})
 		p.WaitBriefly("a write may be creating a second record with its natural key")
-		return false
+		return NewLink{}
 	case r.Shadow == nil && p.Pact.PrimaryKey:
 		return linkRow(p)
 	case hasLocalRecord(p):
 		p.Do(plan.IndexUnlinked{})
 		p.Enqueue(model.KeyItem(r.Shadow.Key))
 		holdDuplicateKey(p, r.Shadow, describeDuplicate(p, r.Shadow))
-		return false
+		return NewLink{}
 	default:
 		return replace(p, r.Shadow)
 	}
 }
 
 // replace links the record to p.ID, which has no existing local record. old is the shadow of the previous one, or nil.
-func replace(p *plan.Planner, old *shadow.Record) (linked bool) {
+func replace(p *IdentifyInput, old *shadow.Record) NewLink {
 	life := p.Life(p.ID)
 	falseDelete := old != nil && p.IsOwnAuthor(life.Op.Author) // a move whose old key was read first, and treated as a delete
 	revived := plan.IsValidDelete(&life) && (falseDelete || plan.CreatedAfter(p.Env, p.Context, &life))
+	out := NewLink{Linked: true, Due: PlainLinkDue, Revived: revived}
 	switch {
 	case old == nil && !revived:
 		return relink(p, false)
 	case old == nil:
 		p.Link(p.Rec.Key, p.Self.Generation)
 	default:
-		if p.Shadow = old; entries.MoveCollections(p) { // continue with the next batch
+		if p.Shadow = old; entries.MoveCollections(p.Entries) { // continue with the next batch
 			p.Do(plan.IndexUnlinked{})
-			return false
+			return NewLink{}
 		}
 		moved := old.Created != 0 && !plan.IsReplacedRecord(p.Context) && !plan.IsOlderThanShadow(p.Context)
-		p.Inherited, p.Recreated = true, !moved
-		p.Do(plan.InheritLink)
+		out.Inherited, out.Recreated = true, !moved
+		p.Do(plan.InheritLink{Recreated: out.Recreated})
 	}
-	p.Revived, p.LinkDue = revived, plan.PlainLinkDue
-	return true
+	return out
 }
 
 // linkRow links a row to p.ID, which owns its primary key and has no local row. A row that differs is held instead, until an operator or the
 // policy for existing rows chooses a side.
-func linkRow(p *plan.Planner) (linked bool) {
+func linkRow(p *IdentifyInput) NewLink {
 	h := p.LocalHold(p.LocalID(), model.CodeKeyCollision, "")
 	h.Version = p.DesiredID(p.KeyOf(p.ID, crdt.FieldLifecycle))
 	var differing []crdt.Field
 	var choice model.Choice
-	plan.ExpandSets(p)
+	plan.ExpandSets(p.Fields)
 	p.Unlinked(func() {
-		if differing = plan.Differing(p, h.Version.Author.Site); len(differing) > 0 {
+		if differing = plan.Differing(p.Fields, h.Version.Author.Site); len(differing) > 0 {
 			choice = chooseSide(p, &h, differing)
 		}
 	})
 	switch d := p.Local.Disputed; {
 	case len(differing) > 0 && choice == "":
 		holdCollision(p, h, differing)
-		return false
+		return NewLink{}
 	case deferRow(p):
-		return false
+		return NewLink{}
 	case d != nil: // their equal foreign keys may mean different rows
 		p.AwaitDependency(p.LocalHold(h.Record, model.CodeRefWaiting, "not linked yet: field "+string(d.Field)+" refers to "), d)
 		p.Do(plan.IndexUnlinked{})
-		return false
+		return NewLink{}
 	}
 	p.DropApproval(h.Record, "")
 	p.Link(p.Rec.Key, p.Self.Generation)
-	plan.ExpandSets(p)
-	plan.TakeSide(p, differing, choice == model.ChooseMine)
+	plan.ExpandSets(p.Fields)
+	plan.TakeSide(p.Fields, differing, choice == model.ChooseMine)
 	p.Do(plan.PublishPlainLink)
-	return true
+	return NewLink{Linked: true}
 }
 
 // chooseSide returns whose values a differing row gets, or "" if an operator must decide. h is its hold.
-func chooseSide(p *plan.Planner, h *model.Hold, differing []crdt.Field) model.Choice {
+func chooseSide(p *IdentifyInput, h *model.Hold, differing []crdt.Field) model.Choice {
 	switch d, policy := p.Record(h.Record).Holds.Approval(""), p.Local.Policy; {
 	case d.Approves(h):
 		return d.Choice
-	case !p.Existing, policy == "", policy == model.InitialSyncHold: // rows that were inserted at two sites are no copies of each other
+	case !p.Local.Existing, policy == "", policy == model.InitialSyncHold: // rows that were inserted at two sites are no copies of each other
 		return ""
-	case policy == model.InitialSyncLocal, policy == model.InitialSyncNewest && plan.IsLocalNewer(p, differing):
+	case policy == model.InitialSyncLocal, policy == model.InitialSyncNewest && plan.IsLocalNewer(p.Fields, differing):
 		return model.ChooseMine
 	}
 	return model.ChooseTheirs
 }
 
-func holdCollision(p *plan.Planner, h model.Hold, differing []crdt.Field) {
+func holdCollision(p *IdentifyInput, h model.Hold, differing []crdt.Field) {
 	names := lists.Strings(differing[:min(len(differing), maxNamedFields)])
 	if more := len(differing) - len(names); more > 0 {
 		names = append(names, fmt.Sprintf("%d more", more))
@@ -154,16 +154,16 @@ func holdCollision(p *plan.Planner, h model.Hold, differing []crdt.Field) {
 		p.CloseHold(p.ID, "")
 	}
 	p.Do(plan.EndBackoff{Item: model.RecordItem(p.ID)})
-	lifecycle.AwaitUnlinkedRow(p)
+	lifecycle.AwaitUnlinkedRow(p.Planner)
 	p.OpenHold(h)
 }
 
 // deferRow reports whether an unlinked row waits for the target of a foreign key.
-func deferRow(p *plan.Planner) bool {
-	if !awaitNewTarget(p, p.LocalID()) {
+func deferRow(p *IdentifyInput) bool {
+	if !awaitNewTarget(p.Planner, p.LocalID(), p.Local.NewTarget) {
 		return false
 	}
-	if p.NewTarget.ListingMillis != 0 && p.Pact.PrimaryKey {
+	if p.Local.NewTarget.ListingMillis != 0 && p.Pact.PrimaryKey {
 		rememberExisting(p)
 	}
 	p.Do(plan.IndexUnlinked{})
@@ -172,7 +172,7 @@ func deferRow(p *plan.Planner) bool {
 
 // describeDuplicate explains why p.Rec cannot take the shared record of sh. The local record of sh
 // may not show the same natural key, if the change to it is held.
-func describeDuplicate(p *plan.Planner, sh *shadow.Record) string {
+func describeDuplicate(p *IdentifyInput, sh *shadow.Record) string {
 	const consequence = "; this record is not shared until one of the keys is changed"
 	other := "local record " + lifecycle.NameOf(sh)
 	for _, f := range p.Pact.Key {

@@ -12,13 +12,13 @@ import (
 
 // deferSharing reports whether a record that is in scope must not be shared yet. It then opens a hold, unless the binding sends nothing,
 // or the record only awaits a backfill or the decision about existing records.
-func deferSharing(p *plan.Planner) bool {
+func deferSharing(p *IdentifyInput) bool {
 	unshared := awaitsBackfill(p) || sendsNoFields(p)
 	p.CloseHoldWithCode(p.LocalID(), model.CodeKeyCollision) // the other row is gone
 	if awaitDecision(p, unshared) || unshared || deferRow(p) {
 		return true
 	}
-	held := lifecycle.HoldPossibleDuplicate(p, p.LocalID()) || holdIfLinksUnreadable(p) || awaitReference(p) ||
+	held := lifecycle.HoldPossibleDuplicate(p.Planner, p.LocalID(), p.Local.OwnCreates) || holdIfLinksUnreadable(p) || awaitReference(p) ||
 		p.ApplyBrake(model.BrakeCreateOut, p.LocalHold(p.LocalID(), "", "more records were to be shared within an hour than the limit allows"))
 	if held && len(p.Pact.Key) == 0 {
 		rememberExisting(p)
@@ -28,8 +28,8 @@ func deferSharing(p *plan.Planner) bool {
 
 // awaitDecision reports whether an existing record without a key waits, because the partner may have a copy of it. unshared means that it is
 // not to be shared anyway, because it is too old or the binding sends nothing.
-func awaitDecision(p *plan.Planner, unshared bool) bool {
-	if !p.IsGuarded(p.System) || p.DryRun || !p.Existing && (!unshared || !p.Sys.PredatesBackfill(p.Rec)) {
+func awaitDecision(p *IdentifyInput, unshared bool) bool {
+	if !p.IsGuarded(p.System) || p.DryRun || !p.Local.Existing && (!unshared || !p.Sys.PredatesBackfill(p.Rec)) {
 		return false
 	}
 	switch phase := model.Phase(p.State.GetExisting().GetPhase()); {
@@ -54,7 +54,7 @@ func awaitDecision(p *plan.Planner, unshared bool) bool {
 }
 
 // holdIfLinksUnreadable holds a new record while the pact has links that a lost store sealed with an unavailable key.
-func holdIfLinksUnreadable(p *plan.Planner) bool {
+func holdIfLinksUnreadable(p *IdentifyInput) bool {
 	return p.HasUnreadableLinks(p.System, p.State) && p.HoldUnlessApproved(p.LocalHold(p.LocalID(), model.CodeLinkUnreadable,
 		"the record may be shared already: the links of a lost store cannot be read without its recovery key"))
 }
@@ -62,7 +62,7 @@ func holdIfLinksUnreadable(p *plan.Planner) bool {
 // awaitReference reports whether the record refers to an unshared parent, or to an unshared record of a type that precedes its own.
 // Its hold is quiet while the agent reads that record.
 // A target that turns out not to be shared holds the record only if the reference is required or part of an item.
-func awaitReference(p *plan.Planner) bool {
+func awaitReference(p *IdentifyInput) bool {
 	for _, target := range p.Local.Unshared {
 		p.Do(plan.RequestTarget{Target: target, Referrer: plan.LocalPlace(p.System, p.Rec.Key), IsParent: target.System == p.System})
 	}
@@ -75,32 +75,32 @@ func awaitReference(p *plan.Planner) bool {
 
 // share adds the record to the pact as p.ID. It emits the fields, the link, and last the lifecycle register, so that no other site creates
 // an incomplete copy.
-func share(p *plan.Planner) {
+func share(p *IdentifyInput) {
 	p.Do(plan.UnindexUnlinked)
 	p.Link(p.Rec.Key, p.Self.Generation)
-	plan.ExpandSets(p)
-	plan.Share(p)
+	plan.ExpandSets(p.Fields)
+	plan.Share(p.Fields)
 	p.Do(plan.IndexShared)
-	emitFirstCheckpoint(p)
+	emitFirstCheckpoint(p.Planner)
 	markBackfill(p)
-	if p.Sys.ShareNumber && (p.Existing || p.Sys.HasTickets()) { // another site may link it by its number, or name it in the copy
-		key, number := plan.NumberOf(p)
+	if p.Sys.ShareNumber && (p.Local.Existing || p.Sys.HasTickets()) { // another site may link it by its number, or name it in the copy
+		key, number := plan.NumberOf(p.Planner)
 		p.Do(plan.EmitAfter{Op: plan.PolledOp(key, number)})
 	}
 	p.Do(plan.EmitAfter{Op: &plan.Op{
 		Key: p.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), Ahead: p.ClockAhead, When: plan.EditTime{At: p.Rec.Created, Class: crdt.EvidenceHistory},
 	}})
-	reportShared(p)
+	reportShared(p.Planner)
 }
 
 // markBackfill emits the backfill register of a record that is being shared, unless a live edit caused the sharing.
-func markBackfill(p *plan.Planner) {
+func markBackfill(p *IdentifyInput) {
 	updatedMillis := model.Millis(p.Rec.Updated)
 	if p.ClockAhead.Abs() >= plan.MinClockCorrection {
 		updatedMillis -= p.ClockAhead.Milliseconds()
 	}
 	mark := value.Bool(true)
-	if p.Existing && p.IsGuarded(p.System) && !p.DryRun { // other sites need it to recognize an existing record
+	if p.Local.Existing && p.IsGuarded(p.System) && !p.DryRun { // other sites need it to recognize an existing record
 		mark = value.Text(model.ExistingMark)
 	} else if p.Rec.Updated.IsZero() || updatedMillis >= p.Times.GetBeforeMillis() {
 		return
@@ -118,7 +118,7 @@ func reportShared(p *plan.Planner) {
 }
 
 // sendsNoFields reports whether the binding sends nothing except record numbers and URLs.
-func sendsNoFields(p *plan.Planner) bool {
+func sendsNoFields(p *IdentifyInput) bool {
 	for _, f := range p.Sys.Binding.Fields() {
 		if p.Sys.Binding.Sends(f) && !p.Sys.Binding.UsesNumberOrURL(f) {
 			return false

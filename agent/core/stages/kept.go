@@ -35,7 +35,7 @@ func ReportedKept(report value.Value, f crdt.Field) crdt.OpID {
 
 // updateKept reports and holds the fields in which a linked record still shows text that another system
 // has redacted. For a paused record, it also holds a local redaction, which is not sent.
-func updateKept(p *plan.Planner) {
+func updateKept(p *plan.FieldPlanner) {
 	var texts []crdt.Field
 	for i := range p.Pact.Fields {
 		if f := &p.Pact.Fields[i]; f.Type == pact.TypeRichText && IsWithdrawable(p.Pact, f.Name) && slices.Contains(p.Sys.Binding.Fields(), f.Name) {
@@ -76,7 +76,7 @@ func updateKept(p *plan.Planner) {
 
 // keptVersion returns the version of f whose redaction the system has not carried out in full, or zero.
 // reported is the previous result.
-func keptVersion(p *plan.Planner, f crdt.Field, reported crdt.OpID) crdt.OpID {
+func keptVersion(p *plan.FieldPlanner, f crdt.Field, reported crdt.OpID) crdt.OpID {
 	observed, ok := p.Observed(f)
 	if !ok {
 		return reported
@@ -96,7 +96,7 @@ func keptVersion(p *plan.Planner, f crdt.Field, reported crdt.OpID) crdt.OpID {
 }
 
 // blockedRedaction returns the pact's version of f if that conceals local text and is not being written.
-func blockedRedaction(p *plan.Planner, f crdt.Field, observed model.Tuple) crdt.OpID {
+func blockedRedaction(p *plan.FieldPlanner, f crdt.Field, observed model.Tuple) crdt.OpID {
 	h, _ := p.Hold(p.Shadow.ID, f)
 	if !h.IsUnapplied() && !p.Shadow.State().IsPaused() && p.Sys.Binding.Receives(f) {
 		return crdt.OpID{}
@@ -114,7 +114,7 @@ func blockedRedaction(p *plan.Planner, f crdt.Field, observed model.Tuple) crdt.
 }
 
 // historyShowsMore reports whether an earlier value of f in the record's history has text that observed lacks.
-func historyShowsMore(p *plan.Planner, f crdt.Field, observed model.Tuple) bool {
+func historyShowsMore(p *plan.FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	locals := p.Locals(f)
 	return p.HasHistory(locals) && slices.ContainsFunc(p.Rec.History, func(c connectors.Change) bool {
 		return slices.Contains(locals, c.Field) && lossOf(p, f, model.Overlay(observed, model.Tuple{{Name: c.Field, Value: c.Old}}), observed) >= plan.TextCut
@@ -122,7 +122,7 @@ func historyShowsMore(p *plan.Planner, f crdt.Field, observed model.Tuple) bool 
 }
 
 // hasUnsentRedaction reports whether a user redacted a shared text after its record was paused.
-func hasUnsentRedaction(p *plan.Planner, f crdt.Field) bool {
+func hasUnsentRedaction(p *plan.FieldPlanner, f crdt.Field) bool {
 	sh := p.Shadow.Fields.Get(f)
 	if !p.Shadow.State().IsPaused() || p.Shadow.State().IsDeletedElsewhere() || !p.Sys.Binding.Sends(f) || sh.Observed == "" {
 		return false
@@ -132,7 +132,7 @@ func hasUnsentRedaction(p *plan.Planner, f crdt.Field) bool {
 }
 
 // conceals reports whether the update in writes a text that was redacted.
-func conceals(p *plan.Planner, in *plan.Intent) bool {
+func conceals(p *plan.FieldPlanner, in *plan.Intent) bool {
 	for f, w := range in.Fields.All() {
 		if IsWithdrawable(p.Pact, f) && writeConceals(p, f, w) {
 			return true
@@ -141,12 +141,12 @@ func conceals(p *plan.Planner, in *plan.Intent) bool {
 	return false
 }
 
-func writeConceals(p *plan.Planner, f crdt.Field, w plan.FieldWrite) bool {
+func writeConceals(p *plan.FieldPlanner, f crdt.Field, w plan.FieldWrite) bool {
 	return lossOf(p, f, w.Before, model.Overlay(w.Before, w.Writes)) == plan.TextConcealed
 }
 
 // lossOf classifies a change of the local values of f.
-func lossOf(p *plan.Planner, f crdt.Field, before, after model.Tuple) plan.TextLoss {
+func lossOf(p *plan.FieldPlanner, f crdt.Field, before, after model.Tuple) plan.TextLoss {
 	old, unmapped := p.Sys.Binding.Get(f, before)
 	current, problem := p.Sys.Binding.Get(f, after)
 	if unmapped != nil || problem != nil {

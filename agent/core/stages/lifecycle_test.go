@@ -111,8 +111,8 @@ func TestRestoredRowLosesItsLinkSoThatItIsInsertedAgain(t *testing.T) {
 
 // Redmine's 404 has no body.
 func TestMissingRecordHasAMessageWithoutTheVendors(t *testing.T) {
-	h := firstAction[plan.OpenHold](t, syncedRecord(given{func(s *facts) { s.Rec = &connectors.Record{Key: "1"} }}), func(p *plan.Planner) {
-		stages.ReadFailed(p, &event.ReadFailed{Key: "1", Fault: model.Fault{Class: connectors.ClassNotFound}})
+	h := firstAction[plan.OpenHold](t, syncedRecord(given{func(s *facts) { s.Rec = &connectors.Record{Key: "1"} }}), func(p *facts) {
+		stages.ReadFailed(p.call(), &event.ReadFailed{Key: "1", Fault: model.Fault{Class: connectors.ClassNotFound}})
 	})
 	if h.Code != "record.not_found" || h.Message == "" {
 		t.Errorf("the hold is %q with the message %q", h.Code, h.Message)

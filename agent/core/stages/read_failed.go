@@ -25,15 +25,15 @@ const maxEndedReads = 300
 const maxQuietReads = 6
 
 // ReadFailed retries or holds a record whose read has failed, and that has no tombstone.
-func ReadFailed(p *plan.Planner, e *event.ReadFailed) {
+func ReadFailed(p *CallInput, e *event.ReadFailed) {
 	linked, fault := p.Shadow != nil, &e.Fault
-	if c := p.Local.Copy; c != nil && endCopyRead(p, c, fault) {
+	if c := p.Call.Copy; c != nil && endCopyRead(p.Planner, c, fault) {
 		return
 	}
 	notFound := fault.Class == connectors.ClassNotFound
 	if !linked && notFound {
 		p.Do(plan.ForgetUnlinked)
-		if p.CloseHoldWithCode(p.LocalID(), model.CodeRecordInvalid, model.CodeMatchFailed, model.CodeRecordBug); p.Local.Duplicate != nil {
+		if p.CloseHoldWithCode(p.LocalID(), model.CodeRecordInvalid, model.CodeMatchFailed, model.CodeRecordBug); p.Call.Duplicate != nil {
 			p.CloseHold(p.LocalID(), "")
 			return
 		}
@@ -64,7 +64,7 @@ func ReadFailed(p *plan.Planner, e *event.ReadFailed) {
 }
 
 // holdUnread holds a record until a later read of it succeeds.
-func holdUnread(p *plan.Planner, code, message string) {
+func holdUnread(p *CallInput, code, message string) {
 	id := p.ID
 	if p.Shadow == nil {
 		id = p.LocalID()
@@ -75,7 +75,7 @@ func holdUnread(p *plan.Planner, code, message string) {
 }
 
 // handleMissing handles a record that the system does not return, because it is not found or access is denied.
-func handleMissing(p *plan.Planner, fault *model.Fault) {
+func handleMissing(p *CallInput, fault *model.Fault) {
 	sh, notFound := p.Shadow, fault.Class == connectors.ClassNotFound
 	if sh != nil && sh.State().IsDetached() && notFound { // a restore had brought it back
 		p.CloseHoldWithCode(p.ID, model.BrakeRestored.Code())
@@ -85,26 +85,26 @@ func handleMissing(p *plan.Planner, fault *model.Fault) {
 		p.Do(plan.UnindexUnlinked)
 	case !synced: // it may come back
 		readAgain(p, 0)
-	case lifecycle.ConfirmMissing(p, fault):
+	case lifecycle.ConfirmMissing(p.Fields, fault):
 	case p.HoldCode(p.ID) == model.BrakeRestored.Code(): // keep that hold and its decision
 		readAgain(p, p.Config.MaxRetryDelay())
 	case !holdAbsent(p, fault):
-	case p.Deletion.Replacement != "":
-		p.Enqueue(model.KeyItem(p.Deletion.Replacement))
+	case p.Call.Replacement != "":
+		p.Enqueue(model.KeyItem(p.Call.Replacement))
 	default:
 		readAgain(p, 0)
 	}
 }
 
 // readAgain queues a record that the system has not returned, with backoff but no sooner than after least.
-func readAgain(p *plan.Planner, least time.Duration) {
+func readAgain(p *CallInput, least time.Duration) {
 	if p.Call.Requeued { // the record may have come back while it was read
 		least = 0
 	}
 	p.Do(missing(p, p.Item(), p.Call.Attempts, least))
 }
 
-func missing(p *plan.Planner, it model.Item, attempts uint64, least time.Duration) plan.Wait {
+func missing(p *CallInput, it model.Item, attempts uint64, least time.Duration) plan.Wait {
 	return plan.Wait{
 		Place: plan.Place{System: p.System, Item: it}, AtMillis: p.Now + least.Milliseconds(), Backoff: true, Missing: true, Attempts: attempts,
 		Reason: "the system does not return the record",
@@ -114,7 +114,7 @@ func missing(p *plan.Planner, it model.Item, attempts uint64, least time.Duratio
 // holdAbsent holds a linked record after a call has failed with ClassNotFound or ClassDenied, and reports that to the other sites. It returns
 // false if there is no point in reading the record again, because its entries go to the record that it was merged into, or because
 // it has been gone for long.
-func holdAbsent(p *plan.Planner, fault *model.Fault) (poll bool) {
+func holdAbsent(p *CallInput, fault *model.Fault) (poll bool) {
 	h := absenceHold(p, fault)
 	a := model.Absence{Merged: fault.MergedInto != "", Moved: fault.Moved, Denied: fault.Class == connectors.ClassDenied}
 	switch {
@@ -129,20 +129,20 @@ func holdAbsent(p *plan.Planner, fault *model.Fault) (poll bool) {
 			h.Message = fmt.Sprintf("the record was merged into %s, which is not shared; edits and comments from other sides are not written", fault.MergedInto)
 		}
 	default:
-		h.Quiet = plan.EndsQuietly(p, h.Code)
+		h.Quiet = plan.EndsQuietly(p.Planner, h.Code)
 	}
 	p.OpenHold(h)
 	p.Do(plan.ReportAbsent{Absence: a})
 	return a.Survivor.IsZero() && (!h.Quiet || p.Call.Attempts < maxEndedReads)
 }
 
-func absenceHold(p *plan.Planner, fault *model.Fault) model.Hold {
+func absenceHold(p *CallInput, fault *model.Fault) model.Hold {
 	message := cmp.Or(fault.Message, "the system no longer returns the record; it was deleted, moved or hidden from Entente's account")
 	return p.LocalHold(p.ID, model.CodeNotFound, message)
 }
 
 // followMerge sends the record's new entries to the one that a user has merged it into, and returns that. It returns zero unless that is synced.
-func followMerge(p *plan.Planner, into connectors.Key) (survivor crdt.RecordID) {
+func followMerge(p *CallInput, into connectors.Key) (survivor crdt.RecordID) {
 	p.Do(plan.ForgetMerge)
 	id := p.Call.MergedInto
 	if id.IsZero() || id == p.ID {

@@ -38,16 +38,17 @@ func TestRowEndsAtCaptureOnlyIfNothingIsLeft(t *testing.T) {
 		"split writes":      {func(s *facts) { s.Shadow.SplitWrites = true }, false},
 	} {
 		p := syncedRecord(given{loggedRow, tc.change})
-		stages.Confirm(p)
-		stages.Capture(p)
-		if _, _, err := p.Finish(); err != nil || (p.Mode == plan.Ignored) != tc.ends {
-			t.Errorf("%s: mode %d, error %v; want the read to end: %t", name, p.Mode, err, tc.ends)
+		confirmed := stages.Confirm(&stages.ConfirmInput{Planners: p.planners(&stages.Confirmed{})})
+		planners := p.planners(&confirmed)
+		captured := stages.Capture(&stages.CaptureInput{Planners: planners, Confirmed: &confirmed})
+		if _, _, err := p.Finish(); err != nil || captured.Continues == tc.ends {
+			t.Errorf("%s: continues: %t, error %v; want the read to end: %t", name, captured.Continues, err, tc.ends)
 		}
 		if !tc.ends {
 			continue
 		}
-		stages.Resolve(p)
-		stages.Write(p)
+		writable := stages.Resolve(&stages.ResolveInput{Planners: planners, Confirmed: &confirmed, Captured: &captured})
+		stages.Write(&stages.WriteInput{Planners: planners, Confirmed: &confirmed, Captured: &captured, Writable: writable})
 		if actions, _, err := p.Finish(); err != nil || len(actions) > 0 {
 			t.Errorf("%s: the later stages would do %+v, error %v", name, actions, err)
 		}

@@ -6,85 +6,84 @@
 //	[Resolve]   What follows from a delete or a conflict?
 //	[Write]     What does the record lack?
 //
-// Confirming precedes capture, so that the agent's own write is not taken for an edit. Capture precedes the next write, so that no edit
-// is overwritten. A shared record that has no local one passes [Create] instead. The result of any other call passes
+// Confirm precedes Capture, so that the agent's own write is not taken for an edit. Capture precedes Write, so that no edit is
+// overwritten. A shared record that has no local record passes [Create] instead. The result of any other call to a system passes
 // [ReadFailed], [WriteEnded] or [Found] first.
 //
-// A stage reads the facts in a [plan.Planner], and adds actions to it. Package pipeline loads the one and applies the other. The rules
-// for fields are in package plan, those for comments and files in entries, and those for creates, deletes and scope in lifecycle.
+// Each stage has an input type, which lists the facts that the stage reads. A stage adds actions to the planner in its input, and
+// returns what the later stages need to know. Package pipeline loads the facts, applies the actions, and passes the results on.
+// agent/DESIGN.md follows two examples through the stages.
+//
+// The stages decide the order of the rules, and most rules are in other packages: plan for fields, entries for comments and files, and
+// lifecycle for creates, deletes and scope.
 //
 // Within agent, it may import store/journal, store/shadow, effect, entries, event, lifecycle, model, notemark and plan.
 package stages
 
 import (
-	"encoding/hex"
-	"fmt"
-
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 )
 
-// Confirm screens the read of a linked record, settles the agent's open and unconfirmed writes, and sets p.Mode.
-func Confirm(p *plan.Planner) {
-	if p.LinkDue != plan.LinkNotDue {
-		lifecycle.AdmitLinked(p) // the link then has its final exemption, and is published once
-	}
-	if p.Mode = screen(p); p.Mode == plan.Synced {
-		p.Mode = confirmWrites(p)
-	}
-	publishDueLink(p)
+// Planners has the planners of one record, one for each subject. They collect their actions in the same list. A stage hands each
+// rule only the planner for that rule's subject.
+type Planners struct {
+	*plan.Planner
+	Fields  *plan.FieldPlanner
+	Entries *entries.Planner
 }
 
-// Capture emits ops for what users have changed, and advances the shadow to this read. It is the last stage for a row that needs
-// nothing more, so isUpToDate must be false wherever a rule of [Resolve] or [Write] applies.
-func Capture(p *plan.Planner) {
-	switch {
-	case p.Mode == plan.Deleted:
-		lifecycle.CaptureDelete(p)
-	case p.Mode == plan.Paused:
-		captureWithdrawals(p)
-	case awaitNewTarget(p, p.ID):
-		saveCheckpoint(p)
-		p.Mode = plan.Ignored
-	default:
-		if captureEdits(p); isUpToDate(p) {
-			saveCheckpoint(p)
-			p.Mode = plan.Ignored
-		}
+// NewPlanners returns the planners for one stage. confirmed is the result of [Confirm], or zero before that stage.
+func NewPlanners(p *plan.Planner, fieldFacts *plan.FieldFacts, entryFacts *plan.EntryFacts, confirmed *Confirmed) *Planners {
+	return &Planners{
+		Planner: p,
+		Fields:  &plan.FieldPlanner{Planner: p, FieldFacts: fieldFacts, Findings: confirmed.Findings},
+		Entries: &entries.Planner{Planner: p, EntryFacts: entryFacts, LastWriteFailed: confirmed.entryWriteFailed},
 	}
 }
 
-// Resolve applies the policies for deletes and conflicts, and sets p.Writable.
-func Resolve(p *plan.Planner) {
-	switch {
-	case p.OpenWrite() != nil: // one write at a time
-	case entries.RemoveDuplicateEntry(p):
-	case p.Shadow.IsFollower(): // no delete reaches it, and it has no edits that could conflict
-		p.Writable = true
-	case lifecycle.Reconcile(p, p.Reentered, len(p.Unsettled.Debounced) > 0):
-		plan.ResolveConflicts(p)
-		p.Writable = true
-	}
+// Mode is what the later stages do with a read.
+type Mode uint8
+
+// The values of Mode.
+const (
+	// Ignored means that the later stages do not run.
+	Ignored Mode = iota
+	// Synced is the usual mode: edits are captured, and the pact's values are written.
+	Synced
+	// Deleted means that the record was deleted in its system, and only that deletion is captured.
+	Deleted
+	// Paused means that the record is restricted or no longer shared. Only withdrawn content is captured, because the other sites
+	// still have that content.
+	Paused
+)
+
+// ResolveInput is what [Resolve] reads.
+type ResolveInput struct {
+	*Planners
+	Confirmed *Confirmed
+	Captured  *Captured
+	// Deletion is loaded only if another system has deleted the record.
+	Deletion plan.RemoteDeletion
 }
 
-// Write starts at most one write that brings the record in line with its registers, and publishes what others need to know about it.
-func Write(p *plan.Planner) {
-	if p.Writable && plan.IsClosed(p) {
-		lifecycle.DropIncoming(p)
-		entries.Reconcile(p) // a withdrawn comment must still be removed or reported
-	} else if p.Writable && !entries.WriteEntriesFirst(p, len(p.Unsettled.Reverts) > 0) && !writeFields(p) {
-		entries.Reconcile(p)
+// Resolve applies the binding's policy for deletes and the pact's policies for conflicts. It reports whether [Write] may write the
+// record, which requires that the record is live and has no open write.
+func Resolve(p *ResolveInput) (writable bool) {
+	if p.OpenWrite() != nil || entries.RemoveDuplicateEntry(p.Entries, p.Captured.duplicates) { // one write at a time
+		return false
 	}
-	if p.Record(p.ID).Holds.Watched {
-		state := fmt.Sprintln(p.Rec.Revision, len(p.Rec.Comments()), len(p.Rec.Attachments()), hex.EncodeToString([]byte(model.Digest(p.Rec.Fields))))
-		p.Do(plan.RetryIfChanged{State: state})
+	if p.Shadow.IsFollower() { // no delete reaches a follower, and it has no edits that could conflict
+		return true
 	}
-	plan.ReportNegative(p)
-	updateKept(p)
-	saveCheckpoint(p)
+	if !lifecycle.Reconcile(p.Entries, &p.Deletion, p.Confirmed.reentered, len(p.Captured.unsettled.Debounced) > 0) {
+		return false
+	}
+	plan.ResolveConflicts(p.Fields)
+	return true
 }
 
-// Create links or creates a shared record that has no local one, or lets it wait.
-func Create(p *plan.Planner) { lifecycle.SyncRemoteRecord(p, nil) }
+// Create handles a shared record that has no local record. It starts the create of a copy, or lets the record wait, for example
+// until its parent exists.
+func Create(p *lifecycle.CreateInput) { lifecycle.SyncRemoteRecord(p, nil) }

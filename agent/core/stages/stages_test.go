@@ -48,7 +48,7 @@ func TestIdentify(t *testing.T) {
 		{"another agent has the system's name", given{unshared, func(s *facts) { s.State.OtherAgent = "second" }}, "hold " + model.CodeLinkOtherAgent},
 		{"a malformed one that was corrected", given{unshared, held(model.Hold{Code: model.CodeRecordInvalid})}, "close; " + shared},
 		{"the agent's own create", given{unlinked, byAgent, func(s *facts) {
-			s.Local.Creates = []*plan.Intent{{Kind: connectors.WriteCreate, State: plan.IntentInDoubt, Record: s.ID}}
+			s.Local.OwnCreates.Open = []*plan.Intent{{Kind: connectors.WriteCreate, State: plan.IntentInDoubt, Record: s.ID}}
 		}}, "link"},
 		{"the agent's record, before the feed is read", given{unshared, byAgent, func(s *facts) { s.Feed.Head = 9 }}, "wait"},
 	}.run(t, sync)
@@ -79,7 +79,7 @@ func TestIdentifyErasedCopy(t *testing.T) {
 		{"the copy had unsent changes", given{unshared, erased(func(c *plan.ErasedCopy) { c.Synced = false }), deletes}, task},
 		{"the record has only expired", given{unshared, erased(func(c *plan.ErasedCopy) { c.Expired = true }), deletes}, task},
 		{"the operator has asked for the delete", given{unshared, erased(requested)}, "delete"},
-		{"another record refers to it", given{unshared, erased(requested), func(s *facts) { s.Deletion.Referrer = "ticket 2" }}, task},
+		{"another record refers to it", given{unshared, erased(requested), func(s *facts) { s.Local.Referrers.First = "ticket 2" }}, task},
 		{"the operator keeps it", given{unshared, erased(requested, inState(model.CopyKept))}, ""},
 		{"it was deleted", given{unshared, erased(), func(s *facts) { s.Rec.Deleted = true }}, "close copy"},
 		{"a new record has its key", given{unshared, erased(inState(model.CopyDeleted))}, "close copy; " + shared},
@@ -253,7 +253,7 @@ func TestCreate(t *testing.T) {
 		{"a local record may have its natural key", given{unread, func(s *facts) { s.Shared.HasKey = true }}, "wait"},
 		{"a create that timed out", given{unread, ambiguous}, "look up"},
 		{"the same without correlation keys", given{unread, ambiguous, func(s *facts) { s.Sys.Capabilities.Correlation = false }}, "wait"},
-	}.run(t, stages.Create)
+	}.run(t, create)
 }
 
 // deletedElsewhere lets globex delete the record, having seen all its versions.
@@ -280,7 +280,7 @@ func TestDelete(t *testing.T) {
 		{"it is ignored", given{deletedElsewhere, policy(model.DeletePolicy{Ignore: true})}, ""},
 		{"it sets a field", given{deletedElsewhere, policy(model.DeletePolicy{Set: map[string]value.Value{"state": value.Text("closed")}})}, "update state=closed"},
 		{"the brake stops it", given{deletedElsewhere, deletes, func(s *facts) { s.Allowed.DeleteIn = 0 }}, "hold " + model.BrakeDeleteIn.Code()},
-		{"another record refers to this one", given{deletedElsewhere, deletes, func(s *facts) { s.Deletion.Referrer = "order 7" }}, "hold " + model.CodeReferenced + "; wait"},
+		{"another record refers to this one", given{deletedElsewhere, deletes, func(s *facts) { s.Referrers.First = "order 7" }}, "hold " + model.CodeReferenced + "; wait"},
 	}.run(t, sync)
 }
 
@@ -324,9 +324,9 @@ func TestEntries(t *testing.T) {
 
 func TestReadFailed(t *testing.T) {
 	unread := func(s *facts) { s.Rec = &connectors.Record{Key: "1"} }
-	failed := func(fault model.Fault) func(*plan.Planner) {
-		return func(p *plan.Planner) {
-			stages.ReadFailed(p, &event.ReadFailed{Key: "1", Fault: fault, Priority: connectors.PriorityLive})
+	failed := func(fault model.Fault) func(*facts) {
+		return func(p *facts) {
+			stages.ReadFailed(p.call(), &event.ReadFailed{Key: "1", Fault: fault, Priority: connectors.PriorityLive})
 		}
 	}
 	scenarios{{"an outage", given{unread}, "wait"}}.run(t, failed(model.Fault{Class: connectors.ClassUnavailable}))
@@ -335,8 +335,8 @@ func TestReadFailed(t *testing.T) {
 	scenarios{
 		{"one that has failed alone", given{unread}, "wait"},
 		{"one that keeps failing alone", given{unread, often}, "hold " + model.CodeRecordInvalid + "; wait"},
-	}.run(t, func(p *plan.Planner) {
-		stages.ReadFailed(p, &event.ReadFailed{Key: "1", Fault: model.Fault{Class: connectors.ClassUnavailable}, Alone: true})
+	}.run(t, func(p *facts) {
+		stages.ReadFailed(p.call(), &event.ReadFailed{Key: "1", Fault: model.Fault{Class: connectors.ClassUnavailable}, Alone: true})
 	})
 	scenarios{{"a refused request", given{unread}, "wait"}}.run(t, failed(model.Fault{Class: connectors.ClassInvalid}))
 	scenarios{
@@ -364,8 +364,8 @@ func TestWriteEnded(t *testing.T) {
 			s.Rec, s.record(s.ID).Write, s.Call.Write = &connectors.Record{Key: "1"}, in, in
 		}
 	}
-	failed := func(fault model.Fault) func(*plan.Planner) {
-		return func(p *plan.Planner) { stages.WriteEnded(p, &event.Written{Fault: &fault}) }
+	failed := func(fault model.Fault) func(*facts) {
+		return func(p *facts) { stages.WriteEnded(p.call(), &event.Written{Fault: &fault}) }
 	}
 	scenarios{
 		{"the only field", given{writing("consent")}, "refused consent system.invalid; wait"},
@@ -373,7 +373,7 @@ func TestWriteEnded(t *testing.T) {
 		{"none of several, which are then split", given{writing("consent", "stock")}, "wait"},
 	}.run(t, failed(model.Fault{Class: connectors.ClassInvalid, Field: "title"}))
 	scenarios{{"a firewall", given{writing("title")}, "refused title system.denied; wait"}}.run(t, failed(model.Fault{Class: connectors.ClassUnavailable, Status: 403}))
-	scenarios{{"success, without a read", given{writing("title")}, "wait"}}.run(t, func(p *plan.Planner) { stages.WriteEnded(p, &event.Written{}) })
+	scenarios{{"success, without a read", given{writing("title")}, "wait"}}.run(t, func(p *facts) { stages.WriteEnded(p.call(), &event.Written{}) })
 	scenarios{{"an outage", given{writing("title")}, "wait"}}.run(t, failed(model.Fault{Class: connectors.ClassUnavailable}))
 	scenarios{{"no answer", given{writing("title")}, "in doubt; wait"}}.run(t, failed(model.Fault{Class: connectors.ClassAmbiguous}))
 	scenarios{
@@ -397,12 +397,12 @@ func TestFound(t *testing.T) {
 		{"a lookup that may have lagged proves nothing, however late its result is", lookup(25 * time.Second), "wait"},
 		{"a later one does", lookup(time.Hour), created},
 		{"an operator has unlinked what it finds", lookup(time.Hour, plan.FoundRecord{Key: "1", Excluded: true}), created},
-	}.run(t, func(p *plan.Planner) { stages.Found(p, nil) })
+	}.run(t, func(p *facts) { stages.Found(p.call(), &p.Shared, nil) })
 }
 
 // differences returns the result of CompareFields, with the code of any hold.
 func differences(changes ...func(*facts)) []plan.Difference {
-	all := stages.CompareFields(syncedRecord(changes))
+	all := stages.CompareFields(syncedRecord(changes).fields())
 	for i := range all {
 		all[i].Code, all[i].Hold = all[i].Code+all[i].Hold.Code, model.Hold{}
 	}

@@ -268,7 +268,7 @@ func linkOf(child crdt.RecordID, e *connectors.Entry) shadow.EntryLink {
 func sent(e connectors.Entry) func(*facts) {
 	return together(added(e), func(s *facts) {
 		collection, _ := contentOf(&e)
-		child := entries.LocalEntryID(s.Planner, "1", collection, &e, false)
+		child := entries.LocalEntryID(&entries.Planner{Planner: s.Planner}, "1", collection, &e, false)
 		s.shareEntry(acme, child, &e)
 		s.Entries.Links.Put(linkOf(child, &e))
 	})
@@ -310,7 +310,7 @@ func missing(e connectors.Entry, since time.Time) func(*facts) {
 }
 
 // firstAction runs rules, and returns their first action of type A.
-func firstAction[A plan.Action](t *testing.T, p *plan.Planner, rules func(*plan.Planner)) (first A) {
+func firstAction[A plan.Action](t *testing.T, p *facts, rules func(*facts)) (first A) {
 	t.Helper()
 	rules(p)
 	actions, _, err := p.Finish()

@@ -2,8 +2,12 @@ package stages
 
 import (
 	"cmp"
+	"encoding/hex"
+	"fmt"
 	"maps"
 
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -13,10 +17,50 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// WriteInput is what [Write] reads.
+type WriteInput struct {
+	*Planners
+	Confirmed *Confirmed
+	Captured  *Captured
+	// Writable is the result of [Resolve].
+	Writable bool
+	// ForeignKeys has, for each outdated foreign key of a row, the target that is not linked here yet. That field must wait.
+	ForeignKeys map[crdt.Field]*plan.Dependency
+}
+
+// Write starts at most one write that brings the record in line with its registers. It also publishes what other sites need to know
+// about the record.
+func Write(p *WriteInput) {
+	if p.Writable {
+		startWrite(p)
+	}
+	if p.Record(p.ID).Holds.Watched {
+		state := fmt.Sprintln(p.Rec.Revision, len(p.Rec.Comments()), len(p.Rec.Attachments()), hex.EncodeToString([]byte(model.Digest(p.Rec.Fields))))
+		p.Do(plan.RetryIfChanged{State: state})
+	}
+	plan.ReportNegative(p.Fields)
+	updateKept(p.Fields)
+	saveCheckpoint(p.Planners, p.Confirmed.checkpoint)
+}
+
+// startWrite starts the first write that the record needs. Fields usually go before comments and files.
+func startWrite(p *WriteInput) {
+	unsettled := p.Captured.unsettled
+	switch {
+	case plan.IsClosed(p.Planner):
+		lifecycle.DropIncoming(p.Entries)
+		entries.Reconcile(p.Entries) // a withdrawn comment must still be removed or reported
+	case entries.WriteEntriesFirst(p.Entries, len(unsettled.Reverts) > 0):
+	case writeFields(p.Fields, unsettled, p.ForeignKeys):
+	default:
+		entries.Reconcile(p.Entries)
+	}
+}
+
 // writeFields adopts the versions that the record already has, and starts or schedules one update for the other fields. It reports
 // whether there were any.
-func writeFields(p *plan.Planner) (outdated bool) {
-	planned := plan.Update(p, awaitForeignKeys(p))
+func writeFields(p *plan.FieldPlanner, unsettled plan.Unsettled, missing map[crdt.Field]*plan.Dependency) (outdated bool) {
+	planned := plan.Update(p, unsettled, awaitForeignKeys(p, missing))
 	if planned.Len() == 0 {
 		return false
 	}
@@ -39,7 +83,7 @@ func writeFields(p *plan.Planner) (outdated bool) {
 }
 
 // updateOf returns the write of an intent's fields.
-func updateOf(p *plan.Planner, in *plan.Intent) connectors.Write {
+func updateOf(p *plan.FieldPlanner, in *plan.Intent) connectors.Write {
 	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Fields: map[string]value.Value{}}
 	for _, field := range in.Fields.All() {
 		maps.Insert(w.Fields, field.Writes.All())
@@ -51,17 +95,17 @@ func updateOf(p *plan.Planner, in *plan.Intent) connectors.Write {
 }
 
 // awaitForeignKeys holds the foreign keys whose new targets are not linked here, and returns them.
-func awaitForeignKeys(p *plan.Planner) []crdt.Field {
-	if len(p.ForeignKeys) == 0 {
+func awaitForeignKeys(p *plan.FieldPlanner, missing map[crdt.Field]*plan.Dependency) []crdt.Field {
+	if len(missing) == 0 {
 		return nil
 	}
-	deferred := lists.SortedKeys(p.ForeignKeys)
+	deferred := lists.SortedKeys(missing)
 	for _, f := range deferred {
 		if old, _ := p.Hold(p.ID, f); !old.Outgoing {
 			p.AwaitDependency(model.Hold{
 				Record: p.ID, Field: f, Key: p.Shadow.Key, Code: model.CodeRefUnresolved, Version: p.DesiredID(p.Key(f)),
 				Message: "not written yet: the new value refers to ",
-			}, p.ForeignKeys[f])
+			}, missing[f])
 		}
 	}
 	return deferred
@@ -76,8 +120,8 @@ func CanWriteFromShadow(c *connectors.Capabilities) bool { return c.Conditional 
 //
 // The update is planned as if a read had returned the shadow, and is conditional on the shadow's revision, so it fails if the record has an
 // edit that is not captured. Whatever its result, a read follows and passes all stages.
-func WriteFromShadow(p *plan.Planner) (started bool) {
-	if !isSettled(p) {
+func WriteFromShadow(p *plan.FieldPlanner) (started bool) {
+	if !isSettled(p.Planner) {
 		return false
 	}
 	sh, planned := p.Shadow, plan.UpdateFromShadow(p)
@@ -106,7 +150,7 @@ func isSettled(p *plan.Planner) bool {
 
 // isUpToDate reports whether [Resolve] and [Write] have nothing to do for a row whose edits are captured. That is true of nearly all
 // rows of a bulk change.
-func isUpToDate(p *plan.Planner) bool {
+func isUpToDate(p *Planners, unsettled plan.Unsettled) bool {
 	onlyScalars := p.KeepsPosition(p.System) && p.Entries.Children == nil && len(p.Sys.Derived) == 0
-	return onlyScalars && len(p.Conflicts) == 0 && !p.Record(p.ID).Holds.Watched && isSettled(p) && plan.IsCurrent(p)
+	return onlyScalars && len(p.Conflicts) == 0 && !p.Record(p.ID).Holds.Watched && isSettled(p.Planner) && plan.IsCurrent(p.Fields, unsettled)
 }

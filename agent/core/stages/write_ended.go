@@ -27,12 +27,28 @@ const maxFailedWithFiles = 2
 // firewallStatuses are the HTTP statuses of the error pages that connectors report as ClassUnavailable.
 var firewallStatuses = []int{400, 403, 404}
 
-// WriteEnded handles the result of a write. It reports whether p.Rec, which was read after the write, goes on to [Confirm].
-func WriteEnded(p *plan.Planner, e *event.Written) (confirms bool) {
+// CallInput is what [WriteEnded], [ReadFailed] and [Found] read: the record of a call to a system that has ended.
+type CallInput struct {
+	*Planners
+	Call plan.CallFacts
+}
+
+// WriteOutcome is the result of [WriteEnded].
+type WriteOutcome struct {
+	// ReadBack is true if p.Rec was read after the write, and goes on to [Confirm].
+	ReadBack bool
+	// NewLink describes the link that a create has made.
+	NewLink NewLink
+	// Attempts counts the write's attempts so far if its result is ambiguous, and is otherwise 0.
+	Attempts uint64
+}
+
+// WriteEnded handles the result of a write. A write that has succeeded or may have succeeded stays open until a read shows its effect.
+func WriteEnded(p *CallInput, e *event.Written) (out WriteOutcome) {
 	in := p.Call.Write
-	if c := p.Local.Copy; c != nil && c.ID() == in.Record { // the journal must not keep anything about it
-		endCopyDelete(p, c, in, e.Fault)
-		return false
+	if c := p.Call.Copy; c != nil && c.ID() == in.Record { // the journal must not keep anything about an erased record
+		endCopyDelete(p.Planner, c, in, e.Fault)
+		return out
 	}
 	switch journalResult(p, e, in); {
 	case in.DeletesDuplicate():
@@ -40,20 +56,21 @@ func WriteEnded(p *plan.Planner, e *event.Written) (confirms bool) {
 	case in.UnsubscribesUnlinked():
 		endUnsubscribe(p, in, e.Fault)
 	case e.Fault == nil:
-		succeed(p, e, in)
-		return readBack(p, e, in)
+		out.NewLink.Due = succeed(p, e, in)
+		out.ReadBack = readBack(p, e, in)
 	default:
 		fault := asDenial(in, e.Fault)
-		if fault.Class == connectors.ClassAmbiguous || fault.Class == connectors.ClassMalformed || in.IsRepetition() {
-			return doubt(p, in, fault, e.Record != nil) && readBack(p, e, in)
+		if fault.Class != connectors.ClassAmbiguous && fault.Class != connectors.ClassMalformed && !in.IsRepetition() {
+			fail(p, in, fault)
+		} else if due, attempts := doubt(p, in, fault, e.Record != nil); due {
+			out.ReadBack, out.Attempts = readBack(p, e, in), attempts
 		}
-		fail(p, in, fault)
 	}
-	return false
+	return out
 }
 
 // journalResult adds the API requests of a write to the journal, and its fault.
-func journalResult(p *plan.Planner, e *event.Written, in *plan.Intent) {
+func journalResult(p *CallInput, e *event.Written, in *plan.Intent) {
 	subject := in.Record
 	if in.IsEntryWrite() {
 		subject = in.Child
@@ -74,29 +91,30 @@ func journalResult(p *plan.Planner, e *event.Written, in *plan.Intent) {
 }
 
 // succeed keeps a write open until a read has shown its result, and links the record that a create has made.
-func succeed(p *plan.Planner, e *event.Written, in *plan.Intent) {
+func succeed(p *CallInput, e *event.Written, in *plan.Intent) (due LinkDue) {
 	p.Do(plan.RetryAlike{Intent: in})
 	in.State, in.SinceMillis, in.Receipt = plan.IntentDone, p.Now, e.Receipt
 	switch {
 	case in.Kind != connectors.WriteCreate:
 		p.Do(plan.SaveWrite{Intent: in})
-		return
+		return LinkNotDue
 	case e.Receipt.Key == "":
 		in.State = plan.IntentInDoubt
 		p.Do(plan.SaveWrite{Intent: in})
-		return
+		return LinkNotDue
 	case e.Record == nil:
 	case p.Sys.Capabilities.History || p.Rec.Deleted || in.MayExist || p.Call.Relinks:
-		p.LinkDue = plan.PlainLinkDue
+		due = PlainLinkDue
 	default: // without a history the link needs a checkpoint, and a first link can carry that in the same op
-		p.LinkDue = plan.CheckpointDue
+		due = CheckpointDue
 	}
 	in.Key = e.Receipt.Key
-	p.Do(plan.LinkCreated{Intent: in, Key: in.Key})
+	p.Do(plan.LinkCreated{Intent: in, Key: in.Key, PublishLater: due != LinkNotDue})
+	return due
 }
 
 // readBack reports whether the record was read after a write. Otherwise it queues that read.
-func readBack(p *plan.Planner, e *event.Written, in *plan.Intent) (wasRead bool) {
+func readBack(p *CallInput, e *event.Written, in *plan.Intent) (wasRead bool) {
 	if p.Do(plan.InvalidateRead); e.Record == nil {
 		p.Enqueue(plan.WorkItem(in))
 	}
@@ -128,8 +146,9 @@ func retry(p *plan.Planner, it model.Item, attempts uint64, fault *model.Fault) 
 }
 
 // doubt keeps a write open whose result is ambiguous. The next read repeats an update that has not taken effect, so every read but the first
-// is delayed. wasRead means that the record was read after the write. doubt reports whether a read is due now.
-func doubt(p *plan.Planner, in *plan.Intent, fault *model.Fault, wasRead bool) (due bool) {
+// is delayed. wasRead means that the record was read after the write. doubt reports whether a read is due now, and
+// how many attempts precede that read.
+func doubt(p *CallInput, in *plan.Intent, fault *model.Fault, wasRead bool) (due bool, attempts uint64) {
 	if isRefusal(fault) {
 		in.Correlation = "" // another repetition would be rejected too
 	}
@@ -141,26 +160,25 @@ func doubt(p *plan.Planner, in *plan.Intent, fault *model.Fault, wasRead bool) (
 	}
 	switch {
 	case in.Key == "" || in.Kind == connectors.WriteAddEntry: // these wait before their retry
-		return true
+		return true, 0
 	case p.Call.Reading: // the read-back replaces that read
 	case in.Attempts > 0:
-		retry(p, plan.WorkItem(in), in.Attempts, fault)
-		return false
+		retry(p.Planner, plan.WorkItem(in), in.Attempts, fault)
+		return false, 0
 	case !wasRead:
 		p.Do(plan.Wait{Place: plan.LocalPlace(p.System, in.Key), AtMillis: p.Now, Attempts: 1, Reason: "a write is in doubt"})
-		return false
+		return false, 0
 	}
-	p.Attempts = in.Attempts + 1
-	return true
+	return true, in.Attempts + 1
 }
 
 // fail closes a write that has had no effect.
-func fail(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
+func fail(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	if p.CloseWrite(in); in.Collection == connectors.Attachments {
 		p.Do(plan.ForgetFetched{Child: in.Child})
 	}
 	if len(in.Files) > 0 && (isRefusal(fault) || in.Attempts >= maxFailedWithFiles) { // the next writes show which part is at fault
-		entries.SeparateFiles(p, in)
+		entries.SeparateFiles(p.Entries, in)
 		p.Enqueue(plan.WorkItem(in))
 		return
 	}
@@ -170,9 +188,9 @@ func fail(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
 	case isRefusal(fault):
 		holdRefused(p, in, fault)
 	case notFound && in.IsEntryWrite() && in.Kind != connectors.WriteAddEntry && in.Attempts >= maxEntryNotFound:
-		entries.HoldRejectedEntry(p, in, fault)
+		entries.HoldRejectedEntry(p.Entries, in, fault)
 	case notFound && in.IsEntryWrite(): // the next read shows whether the record or the entry is missing
-		retry(p, it, in.Attempts, fault)
+		retry(p.Planner, it, in.Attempts, fault)
 	case notFound && p.Call.Tombstone: // it was listed during the write, and no later listing would end the backoff
 		p.Enqueue(it)
 	case notFound:
@@ -183,27 +201,27 @@ func fail(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
 		}
 		p.Do(missing(p, it, in.Attempts, 0))
 	case !p.Call.Reading: // a read in flight leads to a retry
-		retry(p, it, max(p.Call.Attempts, in.Attempts), fault)
+		retry(p.Planner, it, max(p.Call.Attempts, in.Attempts), fault)
 	}
 }
 
 // holdRefused holds the part of a write that the system has refused, and retries the rest.
-func holdRefused(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
+func holdRefused(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	switch {
 	case in.Kind == connectors.WriteDelete && fault.Class == connectors.ClassInvalid && (fault.ForeignKey || p.Call.IsTarget),
 		in.Kind == connectors.WriteUpdate && in.AppliesDelete() && p.Sys.OnDelete.Delete: // it was to unblock the delete
-		lifecycle.RetryDelete(p, in, fault.Message)
+		lifecycle.RetryDelete(p.Planner, in, fault.Message)
 	case in.AppliesDelete():
 		p.OpenHold(model.Hold{
 			Record: in.Record, Key: in.Key, Code: model.CodeDeletedElsewhere, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID,
 			Message: "the record was deleted on another side, and this system rejected the action for deleted records: " + fault.Message,
 		})
 	case in.IsEntryWrite():
-		entries.HoldRejectedEntry(p, in, fault)
+		entries.HoldRejectedEntry(p.Entries, in, fault)
 	case rejectPerson(p, in, fault):
 		p.Enqueue(plan.WorkItem(in))
 	case in.Kind == connectors.WriteCreate:
-		lifecycle.HandleRefusedCreate(p, in, *fault)
+		lifecycle.HandleRefusedCreate(p.Planner, in, *fault, p.Call.Refusal)
 	default:
 		holdRefusedField(p, in, fault, fault.Code())
 		p.Enqueue(plan.WorkItem(in))
@@ -211,14 +229,14 @@ func holdRefused(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
 }
 
 // rejectPerson is [plan.RejectPerson] for a record that may have no link.
-func rejectPerson(p *plan.Planner, in *plan.Intent, fault *model.Fault) (handled bool) {
-	p.Unlinked(func() { handled = plan.RejectPerson(p, in, fault) })
+func rejectPerson(p *CallInput, in *plan.Intent, fault *model.Fault) (handled bool) {
+	p.Unlinked(func() { handled = plan.RejectPerson(p.Fields, in, fault) })
 	return handled
 }
 
 // holdRefusedField holds the field of an update that is at fault. If that is unknown, the fields are written
 // one by one. So are those of a retry, because the system may have named the wrong one.
-func holdRefusedField(p *plan.Planner, in *plan.Intent, fault *model.Fault, code string) {
+func holdRefusedField(p *CallInput, in *plan.Intent, fault *model.Fault, code string) {
 	retried, alone := isRetry(p, in), in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
 		if _, named := w.Writes.Lookup(fault.Field); !alone && (!named || retried && !fault.IsBlocked()) {
@@ -240,7 +258,7 @@ func holdRefusedField(p *plan.Planner, in *plan.Intent, fault *model.Fault, code
 }
 
 // isRetry reports whether an update has a field that was refused before.
-func isRetry(p *plan.Planner, in *plan.Intent) bool {
+func isRetry(p *CallInput, in *plan.Intent) bool {
 	for f := range in.Fields.All() {
 		if h, _ := p.Hold(in.Record, f); h.Refusal.Due {
 			return true
@@ -250,24 +268,24 @@ func isRetry(p *plan.Planner, in *plan.Intent) bool {
 }
 
 // endDuplicateDelete handles the result of deleting the duplicate that a late create has made.
-func endDuplicateDelete(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
+func endDuplicateDelete(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	p.CloseWrite(in)
 	switch p.Do(plan.InvalidateRead); {
-	case fault == nil && p.Local.Duplicate != nil:
-		deleted := *p.Local.Duplicate
+	case fault == nil && p.Call.Duplicate != nil:
+		deleted := *p.Call.Duplicate
 		deleted.Deleted = true
 		p.Do(plan.SetDuplicate{Duplicate: &deleted})
 	case fault == nil:
 	case isRefusal(fault):
 		p.OpenHold(entries.DuplicateHold(in.Record, in.Key, "record", "the system refused the delete: "+fault.Message))
 	default:
-		retry(p, plan.WorkItem(in), in.Attempts, fault)
+		retry(p.Planner, plan.WorkItem(in), in.Attempts, fault)
 	}
 }
 
 // endUnsubscribe handles the result of writing an unsubscribe to a record that is out of scope. Repeating that write is harmless, so an
 // ambiguous result is retried like a failure.
-func endUnsubscribe(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
+func endUnsubscribe(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	p.CloseWrite(in)
 	p.Enqueue(model.RecordItem(in.Record)) // it was not synced meanwhile
 	p.Do(plan.InvalidateRead)
@@ -279,7 +297,7 @@ func endUnsubscribe(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
 	case p.Call.Reading: // that leads to a retry
 		return
 	default:
-		retry(p, plan.WorkItem(in), in.Attempts, fault)
+		retry(p.Planner, plan.WorkItem(in), in.Attempts, fault)
 		return
 	}
 	if h, _ := p.Hold(in.Record, ""); h.Code == model.CodeKeyOutOfScope {
@@ -289,7 +307,8 @@ func endUnsubscribe(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
 }
 
 // Found handles the result of looking up a create that is in doubt. It links the record that was found, repeats the lookup, or retries the create.
-func Found(p *plan.Planner, fault *model.Fault) {
+// shared is for that retry.
+func Found(p *CallInput, shared *plan.SharedFacts, fault *model.Fault) {
 	in := p.Record(p.ID).Write
 	if fault != nil {
 		// A lookup that only checks for the create of a lost store counts as that create, so that intents do not pile up while a system is down.
@@ -299,7 +318,7 @@ func Found(p *plan.Planner, fault *model.Fault) {
 		if in.IsLookupBeforeCreate() && isRefusal(fault) {
 			holdRefused(p, in, fault)
 		} else {
-			retry(p, model.RecordItem(p.ID), in.Attempts, fault)
+			retry(p.Planner, model.RecordItem(p.ID), in.Attempts, fault)
 		}
 		return
 	}
@@ -314,14 +333,14 @@ func Found(p *plan.Planner, fault *model.Fault) {
 	case in.CalledMillis > p.Now:
 		p.WaitBriefly("the clock has stepped back during a lookup")
 	case wait > 0:
-		lifecycle.RevisitCreate(p, p.NextCheckTime(wait), "a create may still take effect")
+		lifecycle.RevisitCreate(p.Planner, p.NextCheckTime(wait), "a create may still take effect")
 	default:
-		lifecycle.RetryCreate(p, in)
+		lifecycle.RetryCreate(&lifecycle.CreateInput{Planner: p.Planner, Fields: p.Fields, Shared: shared}, in)
 	}
 }
 
 // isCreated reports whether a record that has the correlation key of the open create is its result.
-func isCreated(p *plan.Planner, r plan.FoundRecord) bool {
+func isCreated(p *CallInput, r plan.FoundRecord) bool {
 	if !r.Linked.IsZero() && p.HoldCode(r.Linked) != model.CodeReplaced { // a user's copy of a record has the same correlation key
 		p.Enqueue(model.KeyItem(r.Key)) // the next lookup then knows whether the system has reused the key
 		return false

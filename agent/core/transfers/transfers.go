@@ -349,6 +349,6 @@ func HeldEntry(tx store.Tx, cfg *model.Config, h *model.Hold, parent crdt.Record
 
 // loadFile returns the result of [entries.FileOf].
 func loadFile(t *txn.Txn, system string, rule model.CollectionRule, parent, child crdt.RecordID) (file entries.File, live bool, err error) {
-	err = pipeline.RunForEntry(t, system, parent, child, func(p *plan.Planner) { file, live = entries.FileOf(p, rule, child) })
+	err = pipeline.RunForEntry(t, system, parent, child, func(p *entries.Planner) { file, live = entries.FileOf(p, rule, child) })
 	return file, live, err
 }

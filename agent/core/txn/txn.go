@@ -30,8 +30,6 @@ var ErrUnopened = errors.New("agent core: the first event must be Opened")
 type Txn struct {
 	Tx       store.Tx
 	plan.Env // call SaveIdentity after changing Self
-	// Planner is one whose record is done, or nil. It is large, so the next record of the step reuses it.
-	Planner *plan.Planner
 
 	changedShadows []inbox.Copy // may have duplicates
 	lastCopy       inbox.Copy   // the rules ask for one shadow many times

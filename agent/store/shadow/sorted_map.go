@@ -99,11 +99,6 @@ func (m *SortedMap[K, V]) Grow(n int) { m.entries = slices.Grow(m.entries, n) }
 // Clone returns a copy that can be changed independently.
 func (m SortedMap[K, V]) Clone() SortedMap[K, V] { return SortedMap[K, V]{slices.Clone(m.entries)} }
 
-// CloneInto is Clone that uses the memory of old, which may be m.
-func (m SortedMap[K, V]) CloneInto(old SortedMap[K, V]) SortedMap[K, V] {
-	return SortedMap[K, V]{append(old.entries[:0], m.entries...)}
-}
-
 // Keys returns a new slice with the keys in ascending order.
 func (m SortedMap[K, V]) Keys() []K {
 	keys := make([]K, len(m.entries))

@@ -1,0 +1,35 @@
+package plan
+
+import (
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// LocalDeletion describes a linked record that was deleted in its system.
+type LocalDeletion struct {
+	// Replacement is the key of an unlinked record in scope that has the same natural key, or "". The record has then moved or was
+	// entered again, and its deletion is not sent.
+	Replacement connectors.Key
+	// Sends is true if the pact and the binding let the deletion reach the other systems.
+	Sends bool
+	// Listed is true if the agent has read a listing that is recent enough to show the record under another key, had it moved.
+	Listed bool
+}
+
+// RemoteDeletion describes a linked record that another system has deleted, and that the agent is to delete here.
+type RemoteDeletion struct {
+	Referrers Referrers
+	// Claimed lists the row's unique constraints whose values a waiting create needs. For example, a customer was deleted and a
+	// new customer has the same e-mail address.
+	Claimed [][]crdt.Field
+	// DeadTargets lists the row's foreign keys whose targets are deleted too. Two such rows can block each other's delete.
+	DeadTargets []crdt.Field
+}
+
+// Referrers describes the synced records that refer to a record, such as the orders of a customer. They delay its delete.
+type Referrers struct {
+	// First names one such record for the message of a hold. It is "" if none was found.
+	First string
+	// Unchecked is true if the step could not check all candidates, so that another step must go on.
+	Unchecked bool
+}
