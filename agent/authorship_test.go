@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -143,7 +143,7 @@ func TestHostileOpsInTheFeed(t *testing.T) {
 	reports := map[string]int{}
 	s.view(a, func(tx store.Tx) error {
 		for i := range hostile {
-			if r, err := inbox.Register(tx, hostile[i].Key); err != nil || r.Digest == hostile[i].Digest() {
+			if r, err := localfeed.Register(tx, hostile[i].Key); err != nil || r.Digest == hostile[i].Digest() {
 				t.Errorf("op %d was stored; error %v", i, err)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -26,7 +26,7 @@ func TestConflictsArePaged(t *testing.T) {
 			winner := loser
 			winner.Op.Seq, winner.Op.Stamp = 2, crdt.StampOf(2000, 0)
 			conflict := crdt.NewConflict(&loser, &winner)
-			if _, err := inbox.Put(tx, new(crdt.NewRegister(conflict.Op(), crdt.Position{}))); err != nil {
+			if _, err := localfeed.Put(tx, new(crdt.NewRegister(conflict.Op(), crdt.Position{}))); err != nil {
 				return err
 			}
 		}

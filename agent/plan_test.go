@@ -81,7 +81,7 @@ func TestChangedBindingHasThePlannedEffect(t *testing.T) {
 	a.stop()
 	c.Systems[0].Binding = loadBinding(t, markingBinding, c.Pacts[0])
 	a = start(t, c)
-	waitForOps("the lease, the planned edit and its checkpoint", 3)
+	waitForOps("the lease, the planned edit and its shadow digest", 3)
 	a.waitForJob(adminv1.Scan_KIND_REBIND)
 	a.waitUntilIdle(1)
 	a.stop()
@@ -95,7 +95,7 @@ func TestChangedBindingHasThePlannedEffect(t *testing.T) {
 	const edited = bindingText + "# edited by hand\n"
 	c.Systems[0].Binding = loadBinding(t, edited, c.Pacts[0])
 	start(t, c).wantActiveBinding(3, edited)
-	waitForOps("the lease, the original title and its checkpoint", 3)
+	waitForOps("the lease, the original title and its shadow digest", 3)
 }
 
 func TestFailedPlanChangesNothing(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -115,7 +115,7 @@ func TestFieldFiltersIncludeSetElements(t *testing.T) {
 			winner := loser
 			winner.Op.Seq, winner.Op.Stamp, winner.Op.Value = 2, crdt.StampOf(2000, 0), crdt.Plain(value.Null())
 			conflict := crdt.NewConflict(&loser, &winner)
-			if _, err := inbox.Put(tx, new(crdt.NewRegister(conflict.Op(), crdt.Position{}))); err != nil {
+			if _, err := localfeed.Put(tx, new(crdt.NewRegister(conflict.Op(), crdt.Position{}))); err != nil {
 				return err
 			}
 			hold := model.Hold{System: "desk", Record: crdt.RecordID{1}, Field: loser.Op.Key.Field, Code: "value.unmapped"}

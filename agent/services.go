@@ -23,7 +23,7 @@ func (a *Agent) buildServices() {
 	}
 	a.status = &service.StatusService{
 		Env: env, Software: c.Software, ConfigFile: c.File, Webhooks: a.webhooks, Activity: a.activity, CertificateExpiry: c.FirstExpiry,
-		Summaries: &service.Summaries{Env: env, Interval: c.HeadInterval}, Reports: a.reports, Health: c.Hooks.Health, ResumedAll: c.Hooks.ResumedAll,
+		Summaries: &service.Summaries{Env: env, Interval: c.AttestationInterval}, Reports: a.reports, Health: c.Hooks.Health, ResumedAll: c.Hooks.ResumedAll,
 	}
 	inUse := map[string]bool{}
 	for _, config := range c.Systems {

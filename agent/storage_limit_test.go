@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -26,7 +26,7 @@ func TestHostileHubPassesOnAFlood(t *testing.T) {
 	state := func(ops []crdt.Op) (stored string, open int) {
 		s.view(a, func(tx store.Tx) error {
 			for i := range ops {
-				r, err := inbox.Register(tx, ops[i].Key)
+				r, err := localfeed.Register(tx, ops[i].Key)
 				if err != nil {
 					return err
 				}

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -24,57 +24,57 @@ func partsOf(v value.Value) map[string]value.Value {
 	return parts
 }
 
-// summaryOp returns the op for which the summary in a head is sealed, as docs/develop/formats.md describes it.
-func summaryOp(by crdt.Author, head map[string]value.Value) *crdt.Op {
-	position := crdt.Position{Epoch: crdt.Epoch(head["epoch"].AsInt()), Offset: crdt.Offset(head["offset"].AsInt())}
+// summaryOp returns the op for which the summary in an attestation is sealed, as docs/develop/formats.md describes it.
+func summaryOp(by crdt.Author, attestation map[string]value.Value) *crdt.Op {
+	position := crdt.Position{Epoch: crdt.Epoch(attestation["epoch"].AsInt()), Offset: crdt.Offset(attestation["offset"].AsInt())}
 	return &crdt.Op{
-		Key: headKey(by.Site).Sibling(crdt.HeldField(by.Site, "main")), Author: by, Base: crdt.Base{Origin: position}, Value: head["summary"].AsBytes(),
+		Key: attestationKey(by.Site).Sibling(crdt.HeldField(by.Site, "main")), Author: by, Base: crdt.Base{Origin: position}, Value: attestation["summary"].AsBytes(),
 	}
 }
 
-// ownSummary returns the parts of the agent's newest head and of its summary, as globex reads them.
-func (s *signedPact) ownSummary(a *runningAgent) (head, summary map[string]value.Value) {
+// ownSummary returns the parts of the agent's newest attestation and of its summary, as globex reads them.
+func (s *signedPact) ownSummary(a *runningAgent) (attestation, summary map[string]value.Value) {
 	var r crdt.Register
-	s.view(a, func(tx store.Tx) (err error) { r, err = inbox.Register(tx, headKey("acme")); return err })
+	s.view(a, func(tx store.Tx) (err error) { r, err = localfeed.Register(tx, attestationKey("acme")); return err })
 	globex := keyring.New(s.keys("globex"))
 	v, _ := globex.Open(&r.Op)
-	head = partsOf(v)
-	v, _ = globex.Open(summaryOp(r.Op.Author, head))
-	return head, partsOf(v)
+	attestation = partsOf(v)
+	v, _ = globex.Open(summaryOp(r.Op.Author, attestation))
+	return attestation, partsOf(v)
 }
 
-// headWith returns a head of globex whose summary was sealed by the site from.
-func (s *signedPact) headWith(head, summary map[string]value.Value, from crdt.Site, changes ...func(*crdt.Op)) crdt.Op {
+// attestationWith returns an attestation of globex whose summary was sealed by the site from.
+func (s *signedPact) attestationWith(attestation, summary map[string]value.Value, from crdt.Site, changes ...func(*crdt.Op)) crdt.Op {
 	s.t.Helper()
-	sealed, err := keyring.New(s.keys(from)).Seal(summaryOp(crdt.Author{Site: from, Agent: "main", Incarnation: 1}, head), value.Map(summary))
+	sealed, err := keyring.New(s.keys(from)).Seal(summaryOp(crdt.Author{Site: from, Agent: "main", Incarnation: 1}, attestation), value.Map(summary))
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	head = maps.Clone(head)
-	head["summary"] = value.Bytes(sealed)
-	return s.op(s.keys("globex"), "globex", headKey("globex"), value.Map(head), changes...)
+	attestation = maps.Clone(attestation)
+	attestation["summary"] = value.Bytes(sealed)
+	return s.op(s.keys("globex"), "globex", attestationKey("globex"), value.Map(attestation), changes...)
 }
 
 func TestCheckResultIsPublishedEncrypted(t *testing.T) {
 	s := newSignedPact(t)
-	s.config.HeadInterval = 10 * time.Millisecond
+	s.config.AttestationInterval = 10 * time.Millisecond
 	a := start(t, s.config)
 	a.waitUntilIdle(0)
 	checked := time.Now().Add(-2 * time.Hour)
-	var head, summary map[string]value.Value
-	eventually(t, "the result in a head", func() bool {
+	var attestation, summary map[string]value.Value
+	eventually(t, "the result in an attestation", func() bool {
 		result := verified.Result{FinishedMillis: checked.UnixMilli(), Full: true, Counts: verified.Counts{Equal: 4209, Intended: 1, Differing: 2}}
 		if err := a.agent.store.Update(func(tx store.Tx) error { return verified.PutLatest(tx, s.config.Systems[0].Name, result) }); err != nil {
 			t.Fatal(err)
 		}
-		head, summary = s.ownSummary(a)
+		attestation, summary = s.ownSummary(a)
 		return summary["matching"].AsInt() == 4209
 	})
-	if bytes.Contains(value.Map(head).Canonical(), []byte("matching")) {
+	if bytes.Contains(value.Map(attestation).Canonical(), []byte("matching")) {
 		t.Error("the hub can read the summary")
 	}
 
-	s.deliver(a, s.headWith(head, summary, "globex"))
+	s.deliver(a, s.attestationWith(attestation, summary, "globex"))
 	partners := a.waitUntilIdle(0).Pacts[0].PartnerSummaries
 	for i, want := range []string{"differences in 2 of 4,212 records, checked 2 hours ago", "not checked yet; no report has arrived"} {
 		if got := admin.CheckText(partners[i], time.Now()); got != want {
@@ -86,26 +86,26 @@ func TestCheckResultIsPublishedEncrypted(t *testing.T) {
 func TestHostileSummariesAreNotBelieved(t *testing.T) {
 	t.Parallel()
 	s := newSignedPact(t)
-	s.config.HeadInterval = 10 * time.Millisecond
+	s.config.AttestationInterval = 10 * time.Millisecond
 	s.desk.Create("ana", map[string]value.Value{"title": value.Text("ours")}, time.Time{})
 	a := start(t, s.config)
 	var ours crdt.Op
-	var head, summary map[string]value.Value
+	var attestation, summary map[string]value.Value
 	eventually(t, "the agent's edit and summary", func() bool {
 		s.view(a, func(tx store.Tx) error {
-			return inbox.Scan(tx, "tickets", nil, func(_ []byte, r crdt.Register) error {
+			return localfeed.Scan(tx, "tickets", nil, func(_ []byte, r crdt.Register) error {
 				if r.Op.Key.Field == "title" {
 					ours = r.Op
 				}
 				return nil
 			})
 		})
-		head, summary = s.ownSummary(a)
+		attestation, summary = s.ownSummary(a)
 		return ours.Stamp != 0 && len(summary) > 0
 	})
 	theirs := s.op(s.keys("initech"), "initech", crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{1}, Field: "title"}, value.Text("x"))
 	s.deliver(a, theirs)
-	head["offset"] = value.Int(1 << 40) // it claims to have received everything
+	attestation["offset"] = value.Int(1 << 40) // it claims to have received everything
 
 	const refused, farFuture = 2, 1 << 62
 	claim := func(op *crdt.Op, typ, field string, stamp crdt.Stamp) value.Value {
@@ -120,27 +120,27 @@ func TestHostileSummariesAreNotBelieved(t *testing.T) {
 		s.deliver(a, op)
 		return a.waitFor("the status", func(*adminv1.AgentStatus) bool { return true }).Pacts[0].PartnerSummaries[0]
 	}
-	old := s.headWith(head, map[string]value.Value{}, "globex")
-	got := globexAfter(s.headWith(head, summary, "globex"))
+	old := s.attestationWith(attestation, map[string]value.Value{}, "globex")
+	got := globexAfter(s.attestationWith(attestation, summary, "globex"))
 	if len(got.Unapplied) != 1 || got.Unapplied[0].Changes != 1 || got.Unapplied[0].Oldest.AsTime().After(time.Now()) || got.Check.At.AsTime().After(time.Now()) {
 		t.Errorf("want one change and no time in the future, got %v", got)
 	}
 
-	unsigned := s.op(s.keys("initech"), "globex", headKey("globex"), value.Map(head))
-	for name, op := range map[string]crdt.Op{"an older head": old, "a head signed by another member": unsigned} {
+	unsigned := s.op(s.keys("initech"), "globex", attestationKey("globex"), value.Map(attestation))
+	for name, op := range map[string]crdt.Op{"an older attestation": old, "an attestation signed by another member": unsigned} {
 		if got := globexAfter(op); len(got.Unapplied) != 1 {
 			t.Errorf("%s has replaced the summary: %v", name, got)
 		}
 	}
 
-	if got := globexAfter(s.headWith(head, summary, "initech")); got.Reported != nil || got.Check != nil {
+	if got := globexAfter(s.attestationWith(attestation, summary, "initech")); got.Reported != nil || got.Check != nil {
 		t.Errorf("the summary of another member is shown: %v", got)
 	}
-	if got := globexAfter(s.headWith(head, map[string]value.Value{"changes": value.Int(1)}, "globex")); got.Reported != nil {
+	if got := globexAfter(s.attestationWith(attestation, map[string]value.Value{"changes": value.Int(1)}, "globex")); got.Reported != nil {
 		t.Errorf("a malformed summary is shown: %v", got)
 	}
 	nextYear := func(op *crdt.Op) { op.Stamp = crdt.StampOf(time.Now().AddDate(1, 0, 0).UnixMilli(), 0) }
-	if got := globexAfter(s.headWith(head, summary, "globex", nextYear)); got.Reported != nil {
+	if got := globexAfter(s.attestationWith(attestation, summary, "globex", nextYear)); got.Reported != nil {
 		t.Errorf("a summary from the future is shown: %v", got)
 	}
 }

@@ -36,8 +36,8 @@ const (
 	EvidenceWebhook EvidenceClass = 3 // the arrival of a webhook
 	EvidencePoll    EvidenceClass = 4 // the time of the poll, an upper bound
 
-	// EvidenceCheckpoint marks an op that is no edit, and only replaces a checkpoint of its agent.
-	EvidenceCheckpoint EvidenceClass = 5
+	// EvidenceShadowDigest marks an op that is no edit, and only replaces a shadow digest of its agent.
+	EvidenceShadowDigest EvidenceClass = 5
 )
 
 func (c EvidenceClass) String() string {
@@ -50,8 +50,8 @@ func (c EvidenceClass) String() string {
 		return "webhook"
 	case EvidencePoll:
 		return "poll"
-	case EvidenceCheckpoint:
-		return "checkpoint"
+	case EvidenceShadowDigest:
+		return "shadow digest"
 	}
 	return fmt.Sprintf("evidence(%d)", uint8(c))
 }
@@ -116,7 +116,7 @@ func (o *Op) Validate() error {
 		return fmt.Errorf("op %s: seqs begin at 1", o.ID())
 	case o.Stamp == 0 || o.Stamp == StampMax:
 		return fmt.Errorf("op %s: stamp %s is reserved", o.ID(), o.Stamp)
-	case o.Evidence.Class < EvidenceHistory || o.Evidence.Class > EvidenceCheckpoint:
+	case o.Evidence.Class < EvidenceHistory || o.Evidence.Class > EvidenceShadowDigest:
 		return fmt.Errorf("op %s: unknown evidence class %d", o.ID(), o.Evidence.Class)
 	case len(o.Value) == 0:
 		return fmt.Errorf("op %s: missing value (encode an empty field as null)", o.ID())

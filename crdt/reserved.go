@@ -11,16 +11,16 @@ const FieldMergedInto Field = "~same"
 
 // Prefixes of the registers that belong to one system or agent of one site.
 const (
-	linkPrefix     = "~link/"
-	numberPrefix   = "~number/"
-	cutoffPrefix   = "~cutoff/"
-	absentPrefix   = "~absent/"
-	heldPrefix     = "~held/"
-	backfillPrefix = "~backfill/"
-	headPrefix     = "~head/"
-	unsharedPrefix = "~unshared/"
-	keysPrefix     = "~keys/"
-	loadPrefix     = "~load/"
+	linkPrefix        = "~link/"
+	numberPrefix      = "~number/"
+	cutoffPrefix      = "~cutoff/"
+	absentPrefix      = "~absent/"
+	heldPrefix        = "~held/"
+	backfillPrefix    = "~backfill/"
+	attestationPrefix = "~head/"
+	unsharedPrefix    = "~unshared/"
+	keysPrefix        = "~keys/"
+	loadPrefix        = "~load/"
 )
 
 // LinkField returns the register that links a record to its local key in one system of a site. Its
@@ -119,7 +119,7 @@ func (f Field) Owner() (Site, bool) {
 	if !f.Reserved() {
 		return "", false
 	}
-	for _, prefix := range [...]string{linkPrefix, tombstonePrefix, erasureReportPrefix, numberPrefix, cutoffPrefix, absentPrefix, heldPrefix, backfillPrefix, unsharedPrefix, headPrefix, loadPrefix} {
+	for _, prefix := range [...]string{linkPrefix, tombstonePrefix, erasureReportPrefix, numberPrefix, cutoffPrefix, absentPrefix, heldPrefix, backfillPrefix, unsharedPrefix, attestationPrefix, loadPrefix} {
 		if site, _, ok := f.systemAfter(prefix); ok {
 			return site, true
 		}
@@ -151,15 +151,15 @@ func LeaseRecord() RecordID { return RecordID([]byte("entente-lease-01")) }
 // whose keys follow from those of their records.
 func TableRecord() RecordID { return RecordID([]byte("entente-table-01")) }
 
-// HeadField returns the register of [LeaseRecord] in which an agent publishes its head: a summary of
+// AttestationField returns the register of [LeaseRecord] in which an agent publishes its attestation: a summary of
 // the state that it has received from the hub.
-func HeadField(site Site, agent AgentName) Field {
-	return headPrefix + Field(site) + "/" + Field(agent)
+func AttestationField(site Site, agent AgentName) Field {
+	return attestationPrefix + Field(site) + "/" + Field(agent)
 }
 
-// IsHead reports whether k is the register of a head.
-func (k Key) IsHead() bool {
-	return strings.HasPrefix(string(k.Field), headPrefix) && k.Record == LeaseRecord()
+// IsAttestation reports whether k is the register of an attestation.
+func (k Key) IsAttestation() bool {
+	return strings.HasPrefix(string(k.Field), attestationPrefix) && k.Record == LeaseRecord()
 }
 
 // LoadField returns the register of [LeaseRecord], under a record type, that is true while a system shares

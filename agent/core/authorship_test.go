@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -82,11 +82,11 @@ func TestHostileOpsOfRemovedMember(t *testing.T) {
 				conflict := crdt.NewConflict(&r, &r)
 				r = crdt.NewRegister(conflict.Op(), r.Origin)
 			}
-			for range 2 { // an op that the inbox has is never late
+			for range 2 { // an op that the local feed has is never late
 				acme.step(event.FeedBatch{NowMillis: w.now, Pact: "ops", Entries: []crdt.Register{r}, Cursor: crdt.Position{Epoch: w.hub.epoch, Offset: 1}, Head: 1})
 			}
 			acme.view(func(tx store.Tx) error {
-				stored, err := inbox.Register(tx, r.Op.Key)
+				stored, err := localfeed.Register(tx, r.Op.Key)
 				w.must(err)
 				reports, err := waits.CountAlerting(tx, "desk", model.CodeOpRetiredKey)
 				if stored.IsZero() != tc.dropped || (reports == 1) != tc.dropped {

@@ -90,7 +90,7 @@ func (solo *soloSite) wantSmallTxRead(ops, wantHolds int) {
 func (solo *soloSite) unsent() (n int) {
 	solo.view(func(tx store.Tx) error {
 		all, err := outbox.Unacked(tx, "ops", 0, 10*manyEntries)
-		n = len(slices.DeleteFunc(all, isCheckpoint))
+		n = len(slices.DeleteFunc(all, isShadowDigest))
 		return err
 	})
 	return n

@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -102,7 +102,7 @@ func (s *site) counterparts(of *site, keys []connectors.Key) (out []connectors.K
 		var id crdt.RecordID
 		of.view(func(tx store.Tx) (err error) { id, _, err = shadow.ByKey(tx, "desk", key); return err })
 		s.view(func(tx store.Tx) error {
-			r, ok, err := inbox.Shadow(tx, "desk", id)
+			r, ok, err := localfeed.Shadow(tx, "desk", id)
 			if ok {
 				out = append(out, r.Key)
 			}

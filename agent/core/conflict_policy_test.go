@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -396,7 +396,7 @@ func TestKeepClosesConflictOfDeletedRecord(t *testing.T) {
 			t.Errorf("%s: keep from a page that is older than the delete = %+v", s.name, result)
 		}
 		s.view(func(tx store.Tx) error {
-			deleted, err := inbox.Register(tx, c.Key.Sibling(crdt.FieldLifecycle))
+			deleted, err := localfeed.Register(tx, c.Key.Sibling(crdt.FieldLifecycle))
 			keep.Current = deleted.Op.ID()
 			return err
 		})

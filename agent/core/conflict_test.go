@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -31,9 +31,9 @@ func (s *site) listConflicts(all bool) (out []fields.Conflict) {
 			return err
 		}
 		if !all {
-			return inbox.ScanConflicts(tx, "ops", add)
+			return localfeed.ScanConflicts(tx, "ops", add)
 		}
-		return inbox.Scan(tx, "ops", nil, func(_ []byte, r crdt.Register) error { return add(r) })
+		return localfeed.Scan(tx, "ops", nil, func(_ []byte, r crdt.Register) error { return add(r) })
 	})
 	return out
 }

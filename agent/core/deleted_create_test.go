@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -149,8 +149,8 @@ func TestDeleteAppliesWhileTheFeedIsBehind(t *testing.T) {
 	t.Parallel()
 	w, acme, globex := newSQLShops(t, 1, map[string]string{"part": "fields: {name: name}"})
 	w.runUntilIdle()
-	var feed inbox.Feed
-	acme.view(func(tx store.Tx) (err error) { feed, err = inbox.GetFeed(tx, "ops"); return err })
+	var feed localfeed.Feed
+	acme.view(func(tx store.Tx) (err error) { feed, err = localfeed.GetFeed(tx, "ops"); return err })
 	acme.add("part", "a")
 	acme.share("part")
 	for globex.feed() || globex.work() {

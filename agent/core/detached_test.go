@@ -24,7 +24,7 @@ func TestRepeatedFeedDoesNotReadDeletedRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, acme, _, a, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 			allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
-			acme.edit(a, "title", "edited") // amends the checkpoints
+			acme.edit(a, "title", "edited") // amends the shadow digests
 			w.runUntilIdle()
 			w.must(acme.sys.Delete(a))
 			w.runUntilIdle()

@@ -40,7 +40,7 @@
 //
 // # The way of a record
 //
-//  1. Listed or Hinted names a changed record, or [feed.HandleFeedBatch] stores a register in the inbox and offers its
+//  1. Listed or Hinted names a changed record, or [feed.HandleFeedBatch] stores a register in the local feed and offers its
 //     record to the systems. Either queues a read, unless the listing carries the record or a write can start at once.
 //  2. scheduleWork starts the item with a Read.
 //  3. Observed returns the record, and [pipeline.IngestRecord] takes it through the stages. The step returns a Publish for
@@ -52,7 +52,7 @@
 // Each package imports only packages above it in these tables. Its package comment lists the tables that it owns.
 // The first ones decide, and have no access to the store:
 //
-//	model      configuration, the Binding interface, checkpoints, and the values that all packages share
+//	model      configuration, the Binding interface, shadow digests, and the values that all packages share
 //	notemark   the mark by which the agent recognizes its own notes
 //	effect     the outputs of Step
 //	event      the inputs of Step
@@ -76,7 +76,7 @@
 // The last ones handle events:
 //
 //	transfers  the contents of files
-//	reports    heads, record numbers and unapplied values, for other sites
+//	reports    attestations, record numbers and unapplied values, for other sites
 //	scan       scans (jobs and checks), dry runs and pauses
 //	feed       handshake, feed, acknowledgments, lease and reseed
 //	operator   the operator's commands

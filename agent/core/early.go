@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -80,13 +80,13 @@ func recoverEarlyWrites(t *txn.Txn) error {
 			if err != nil {
 				return err
 			}
-			f, err := inbox.GetFeed(t.Tx, name)
+			f, err := localfeed.GetFeed(t.Tx, name)
 			if err != nil {
 				return err
 			}
 			if f.CaughtUp {
 				f.CaughtUp = false
-				if err := inbox.PutFeed(t.Tx, name, f); err != nil {
+				if err := localfeed.PutFeed(t.Tx, name, f); err != nil {
 					return err
 				}
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -22,7 +22,7 @@ func (s *site) crashAfterEarlyWrites() {
 	var writes []effect.Effect
 	s.w.must(s.store.Update(func(tx store.Tx) error { return pactrows.MarkCurrent(tx, "desk", shadow.Source{Pact: "ops"}) }))
 	err := s.store.Update(func(tx store.Tx) error {
-		f, err := inbox.GetFeed(tx, "ops")
+		f, err := localfeed.GetFeed(tx, "ops")
 		s.w.must(err)
 		rows := table.BufferOf(tx)
 		effects, err := core.Step(rows, s.cfg, s.w.hub.feed("ops", f.Cursor(), 100, s.clock()))
@@ -66,7 +66,7 @@ func TestEarlyWriteIsNoEditAfterACrash(t *testing.T) {
 	acme.wantField(a, "title", "third")
 	globex.wantField(b, "title", "third")
 	globex.view(func(tx store.Tx) error {
-		conflicts, err := inbox.CountConflicts(tx, "ops")
+		conflicts, err := localfeed.CountConflicts(tx, "ops")
 		left, countErr := table.EarlyWrites.Range().Count(tx)
 		if conflicts+left > 0 {
 			t.Errorf("%d conflicts and %d rows of early writes, want none", conflicts, left)

@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt/value"
@@ -26,24 +26,24 @@ func (s *site) recordRows() (rows [][]byte) {
 	return rows
 }
 
-// An edit comes with a checkpoint of its link. The hub's echo of both must not write the record's row again.
-func TestEchoOfAnEditWithACheckpointWritesNoRecord(t *testing.T) {
+// An edit comes with a shadow digest of its link. The hub's echo of both must not write the record's row again.
+func TestEchoOfAnEditWithAShadowDigestWritesNoRecord(t *testing.T) {
 	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "lamp")
 	for acme.list(); acme.work(); {
 	}
 	var batch []outbox.Entry
-	var feed inbox.Feed
+	var feed localfeed.Feed
 	acme.view(func(tx store.Tx) (err error) {
-		if feed, err = inbox.GetFeed(tx, "ops"); err != nil {
+		if feed, err = localfeed.GetFeed(tx, "ops"); err != nil {
 			return err
 		}
 		batch, err = outbox.Unacked(tx, "ops", 0, 10)
 		return err
 	})
-	if len(batch) < 2 || !slices.ContainsFunc(batch, func(e outbox.Entry) bool { return model.IsCheckpointOp(&e.Op) }) {
-		t.Fatalf("%d ops, want the edit and a checkpoint", len(batch))
+	if len(batch) < 2 || !slices.ContainsFunc(batch, func(e outbox.Entry) bool { return model.IsShadowDigestOp(&e.Op) }) {
+		t.Fatalf("%d ops, want the edit and a shadow digest", len(batch))
 	}
 	acked := event.Acked{NowMillis: acme.clock(), HubMillis: w.now, Pact: "ops", Epoch: w.hub.epoch}
 	for _, e := range batch {

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -28,7 +28,7 @@ func (s *site) receiveKeys(rotations int) {
 }
 
 func (s *site) keyWaits() (c *agentv1.KeyWaitCounts) {
-	s.view(func(tx store.Tx) (err error) { c, err = inbox.CountKeyWaits(tx, "ops"); return err })
+	s.view(func(tx store.Tx) (err error) { c, err = localfeed.CountKeyWaits(tx, "ops"); return err })
 	return c
 }
 

@@ -54,6 +54,6 @@ func (s *site) wantCommentsStillSync(key connectors.Key, entries int) {
 	before := s.w.hub.head
 	s.comment(key, "next")
 	if emitted := s.w.hub.head - before; len(rec.Comments()) != entries || emitted < 2 || emitted > 3 || len(s.holds()) > 0 {
-		s.w.t.Errorf("%s: %d comments, want %d; %d ops for the next, want 2 and at most one checkpoint; holds %v", s.name, len(rec.Comments()), entries, emitted, s.holds())
+		s.w.t.Errorf("%s: %d comments, want %d; %d ops for the next, want 2 and at most one shadow digest; holds %v", s.name, len(rec.Comments()), entries, emitted, s.holds())
 	}
 }

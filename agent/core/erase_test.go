@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -66,7 +66,7 @@ func (w *world) wantErased(key crdt.Key, copies ...model.CopyState) {
 					w.fatalf("%s has the report %+v of %s, want %v: %v; holds %+v", s.name, r, by.name, copies, err, by.holds())
 				}
 			}
-			return inbox.Scan(tx, "ops", nil, func(_ []byte, r crdt.Register) error { check(s.name, &r); return nil })
+			return localfeed.Scan(tx, "ops", nil, func(_ []byte, r crdt.Register) error { check(s.name, &r); return nil })
 		})
 		if s.countNotices(effect.NoticeAlarm) > 0 {
 			w.fatalf("%s raised an alarm: %+v", s.name, s.notices)
@@ -267,7 +267,7 @@ func TestOperatorSharesErasedRecordAgain(t *testing.T) {
 }
 
 // An erasure in the midst of edits, comments and crashes holds although a site then loses its store or the
-// hub is restored. The other records stay in sync, and the heads agree.
+// hub is restored. The other records stay in sync, and the attestations agree.
 func TestErasureAtRandom(t *testing.T) {
 	t.Parallel()
 	seeds := uint64(60)
@@ -278,7 +278,7 @@ func TestErasureAtRandom(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := newWorld(t, seed, memory.All())
 			acme, globex := w.sites[0], w.sites[1]
-			acme.cfg.HeadInterval, globex.cfg.HeadInterval = time.Second, time.Second
+			acme.cfg.AttestationInterval, globex.cfg.AttestationInterval = time.Second, time.Second
 			a := acme.createTicket("erased")
 			acme.observe(a)
 			w.runRandomSteps(w.rng.IntN(300), withCrashes)

@@ -9,8 +9,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -23,8 +23,8 @@ func uniqueRevisions(c *connectors.Capabilities) { c.UniqueRevisions, c.History 
 func (s *site) callsAfterEdit(editor *site, key connectors.Key, pairs ...string) (calls []string) {
 	editor.edit(key, pairs...)
 	editor.readAndPublish(key)
-	var f inbox.Feed
-	s.view(func(tx store.Tx) (err error) { f, err = inbox.GetFeed(tx, "ops"); return err })
+	var f localfeed.Feed
+	s.view(func(tx store.Tx) (err error) { f, err = localfeed.GetFeed(tx, "ops"); return err })
 	for _, e := range s.stepEffects(s.w.hub.feed("ops", f.Cursor(), 100, s.clock())) {
 		switch e.(type) {
 		case effect.Read:

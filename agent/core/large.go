@@ -4,7 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -45,7 +45,7 @@ func LocateLargeValue(tx store.Tx, cfg *model.Config, key crdt.Key, site crdt.Si
 	}
 	ok = r.Op.Author.Site == cfg.Site
 	for _, system := range t.SystemsForKey(key) {
-		sh, linked, err := inbox.Shadow(tx, system, key.Record)
+		sh, linked, err := localfeed.Shadow(tx, system, key.Record)
 		if err != nil {
 			return large, false, err
 		}

@@ -126,9 +126,9 @@ func TestManyOwnCopiesAreMatchedInBatches(t *testing.T) {
 	globex.wantCommentsStillSync(b, manyEntries+2)
 }
 
-// Only the newest checkpoint distinguishes a value that the partner has replaced from one that a user has
+// Only the newest shadow digest distinguishes a value that the partner has replaced from one that a user has
 // set back. An older one would cause a conflict in the first case, and lose the edit in the second.
-func TestRebuiltStoreFindsNewestCheckpoints(t *testing.T) {
+func TestRebuiltStoreFindsNewestShadowDigests(t *testing.T) {
 	t.Parallel()
 	for seed := range 2 * seeds(t) {
 		w, keys := newBulkWorld(t, seed, 16)

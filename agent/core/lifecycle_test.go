@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -67,7 +67,7 @@ func TestEveryLifecycleTransitionIsDefined(t *testing.T) {
 				}
 			}
 			acme.view(func(tx store.Tx) error {
-				sh, ok, err := inbox.Shadow(tx, "desk", id)
+				sh, ok, err := localfeed.Shadow(tx, "desk", id)
 				if ok {
 					reached[sh.State()] = true
 				}

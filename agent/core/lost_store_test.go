@@ -59,7 +59,7 @@ func TestLostStoreKeepsEditOfPartlySharedRecord(t *testing.T) {
 	}
 }
 
-// The store is lost before it has published the copy's first checkpoint, and the system has no history.
+// The store is lost before it has published the copy's first shadow digest, and the system has no history.
 func TestLostStoreSendsNothingFromAnUntouchedCopy(t *testing.T) {
 	t.Parallel()
 	for _, touched := range []bool{false, true} {

@@ -91,18 +91,18 @@ func (s *site) holds() map[string]model.Hold {
 	return out
 }
 
-// pending returns the outbox without checkpoints.
-func (s *site) pending() []outbox.Entry { return slices.DeleteFunc(s.outbox(), isCheckpoint) }
+// pending returns the outbox without shadow digests.
+func (s *site) pending() []outbox.Entry { return slices.DeleteFunc(s.outbox(), isShadowDigest) }
 
 func (s *site) outbox() (all []outbox.Entry) {
 	s.view(func(tx store.Tx) (err error) { all, err = outbox.List(tx, "ops"); return err })
 	return all
 }
 
-// isCheckpoint reports whether an op only replaces the checkpoint in a link register.
-func isCheckpoint(e outbox.Entry) bool {
+// isShadowDigest reports whether an op only replaces the shadow digest in a link register.
+func isShadowDigest(e outbox.Entry) bool {
 	_, _, link := e.Op.Key.Field.LinkOf()
-	return link && e.Op.Evidence.Class == crdt.EvidenceCheckpoint
+	return link && e.Op.Evidence.Class == crdt.EvidenceShadowDigest
 }
 
 // register returns the hub's register for a field of a local record.

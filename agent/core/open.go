@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -30,12 +30,12 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		return err
 	}
 	for _, name := range lists.SortedKeys(t.Config.Pacts) {
-		f, err := inbox.GetFeed(t.Tx, name)
+		f, err := localfeed.GetFeed(t.Tx, name)
 		if err != nil {
 			return err
 		}
 		if f.Epoch == 0 { // the feed was never read
-			f.Head = inbox.HeadUnknown
+			f.Head = localfeed.HeadUnknown
 			if !firstStart && !e.Reload {
 				f.RestartMillis = t.Now
 			}
@@ -46,7 +46,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := feed.RereadIfLimitRaised(t, name, &f); err != nil {
 			return err
 		}
-		if err := inbox.PutFeed(t.Tx, name, f); err != nil {
+		if err := localfeed.PutFeed(t.Tx, name, f); err != nil {
 			return err
 		}
 		o, err := t.Outbox(name)
@@ -101,17 +101,17 @@ func startProcess(t *txn.Txn, e event.Opened) error {
 	if err := t.StartIncarnation(supersededBy, nonce); err != nil {
 		return err
 	}
-	pacts, err := inbox.Pacts(t.Tx)
+	pacts, err := localfeed.Pacts(t.Tx)
 	if err != nil {
 		return err
 	}
 	for _, name := range pacts {
-		f, err := inbox.GetFeed(t.Tx, name)
+		f, err := localfeed.GetFeed(t.Tx, name)
 		if err != nil {
 			return err
 		}
-		f.Head, f.RestartMillis = inbox.HeadUnknown, restartMillis
-		if err := inbox.PutFeed(t.Tx, name, f); err != nil {
+		f.Head, f.RestartMillis = localfeed.HeadUnknown, restartMillis
+		if err := localfeed.PutFeed(t.Tx, name, f); err != nil {
 			return err
 		}
 	}
@@ -143,10 +143,10 @@ func recoverCalls(t *txn.Txn, system string) error {
 
 // clampRestartTime moves the time of the last start to the present if the clock has stepped back to before it, because creates wait for it.
 func clampRestartTime(t *txn.Txn, name crdt.Pact) error {
-	f, err := inbox.GetFeed(t.Tx, name)
+	f, err := localfeed.GetFeed(t.Tx, name)
 	if err != nil || f.RestartMillis <= t.Now {
 		return err
 	}
 	f.RestartMillis = t.Now
-	return inbox.PutFeed(t.Tx, name, f)
+	return localfeed.PutFeed(t.Tx, name, f)
 }

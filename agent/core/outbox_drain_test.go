@@ -41,7 +41,7 @@ func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 }
 
 // The outbox stays short although the feed never reaches its head.
-func TestOpLeavesTheOutboxOnceTheInboxHasIt(t *testing.T) {
+func TestOpLeavesTheOutboxOnceTheLocalFeedHasIt(t *testing.T) {
 	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	cursor := crdt.Position{Epoch: w.hub.epoch, Offset: w.hub.head}

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -298,7 +298,7 @@ func (w *world) checkRecord(tx store.Tx, s *site, key connectors.Key) {
 			w.logf("%s holds %s: %+v (%v)", s.name, f, h, err)
 			continue
 		}
-		known, err := inbox.Register(tx, at)
+		known, err := localfeed.Register(tx, at)
 		if err != nil || known.Op.ID() != r.Op.ID() {
 			w.fatalf("%s: inbox of %s is %s, hub has %s", s.name, at, known.Op.ID(), r.Op.ID())
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -291,7 +291,7 @@ func TestRebindEmitsOnlyChangedValues(t *testing.T) {
 	other := maps.Clone(defaultStatuses)
 	other["waiting"] = "new"
 	acme.rebind(testBinding{revision: 3, statuses: other})
-	if got := int(w.hub.head); got != before+2 { // the edit and its checkpoint
+	if got := int(w.hub.head); got != before+2 { // the edit and its shadow digest
 		t.Fatalf("a remapped status made %d ops, want 2", got-before)
 	}
 	globex.wantField(b, "status", "new")
@@ -392,7 +392,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 					PactVersion: 1, Binding: 1, Evidence: crdt.Evidence{Class: crdt.EvidenceHistory},
 				}
 				w.sealOp(&op, values[name])
-				if _, err := inbox.Put(tx, new(crdt.NewRegister(op, v.Origin))); err != nil {
+				if _, err := localfeed.Put(tx, new(crdt.NewRegister(op, v.Origin))); err != nil {
 					return err
 				}
 			}
@@ -403,7 +403,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 		for i := range n {
 			r := &shadow.Record{ID: id(i), Key: key(i), Generation: 1, Binding: 1}
 			r.Fields.Set("status", shadow.Field{Observed: shadow.ValuesOf(shadow.TupleFrom(textFields("status", "waiting"))), Version: version(i, 0)})
-			if err := inbox.PutShadow(tx, "desk", r); err != nil {
+			if err := localfeed.PutShadow(tx, "desk", r); err != nil {
 				return err
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/value"
@@ -342,8 +342,8 @@ func TestFirstLoadReadsEachRecordFewTimes(t *testing.T) {
 		acme.step(event.Listed{NowMillis: w.now, System: table, Items: page.Items, Next: page.Next, More: page.More})
 	}
 	for _, s := range slices.Repeat(shops, 2) { // one at a time, and in large batches, for which the model hub is faster
-		var feed inbox.Feed
-		s.view(func(tx store.Tx) (err error) { feed, err = inbox.GetFeed(tx, "ops"); return err })
+		var feed localfeed.Feed
+		s.view(func(tx store.Tx) (err error) { feed, err = localfeed.GetFeed(tx, "ops"); return err })
 		for cursor := feed.Cursor(); cursor.Offset < w.hub.head; {
 			batch := w.hub.feed("ops", cursor, 500, w.now)
 			s.step(batch)

@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -91,7 +91,7 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 // isReady reports whether a system has what syncing a record requires: its pact, schema and keys, and
 // the feed.
 func isReady(t *txn.Txn, system string) (bool, error) {
-	position, err := inbox.GetFeed(t.Tx, t.BindingOf(system).Pact())
+	position, err := localfeed.GetFeed(t.Tx, t.BindingOf(system).Pact())
 	if err != nil || !position.Ready() || t.PactOf(system) == nil || t.Config.Systems[system].SchemaPending {
 		return false, err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -69,7 +69,7 @@ func PastQuery(tx store.Tx, config *model.Config, system string) (q *connectors.
 	if !configured || sys.SchemaPending {
 		return &next, false, nil
 	}
-	feed, err := inbox.GetFeed(tx, sys.Binding.Pact())
+	feed, err := localfeed.GetFeed(tx, sys.Binding.Pact())
 	return &next, err == nil && feed.Ready(), err
 }
 
@@ -195,7 +195,7 @@ func hasPendingWork(tx store.Tx, system string, id crdt.RecordID, nowMillis int6
 	if queued, err := waits.IsWaiting(tx, system, model.RecordItem(id), nowMillis); err != nil || queued {
 		return queued, err
 	}
-	sh, linked, err := inbox.Shadow(tx, system, id)
+	sh, linked, err := localfeed.Shadow(tx, system, id)
 	if err != nil || !linked {
 		return false, err
 	}

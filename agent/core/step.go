@@ -18,8 +18,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -193,7 +193,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.ResumeCommand:
 		return operator.HandleResume(t, e)
 	case reports.Summarized:
-		return reports.PublishHead(t, e.Pact, &e.Summary)
+		return reports.PublishAttestation(t, e.Pact, &e.Summary)
 	case event.Woken:
 		return handleWoken(t, e)
 	}
@@ -249,7 +249,7 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 	if p == nil {
 		return false, nil
 	}
-	if f, err := inbox.GetFeed(t.Tx, p.Name); err != nil || f.HeadKnown() {
+	if f, err := localfeed.GetFeed(t.Tx, p.Name); err != nil || f.HeadKnown() {
 		return false, err
 	}
 	t.AddEffect(effect.RefuseForNow(effect.RefusedNoHandshake, "the agent has not reached the hub for this pact since it started; try again when it is connected"))

@@ -245,7 +245,7 @@ func TestRecoveryAsksAgainAboutAnOpenConflict(t *testing.T) {
 		r.snapshot()
 		editConcurrently(r.victim, r.partner, r.victimKey, r.partnerKey, "title", "mine", "theirs")
 		r.runUntilIdle()
-		r.victim.edit(r.victimKey, "description", "a later checkpoint")
+		r.victim.edit(r.victimKey, "description", "a later shadow digest")
 		r.runUntilIdle()
 		r.restart()
 		r.victim.wantField(r.victimKey, "title", "mine")

@@ -68,7 +68,7 @@ func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
 	return waits.EndComparison(t, e.System)
 }
 
-// CompareSample compares the results of reading the keys of inbox.SampleKeys with their shadows.
+// CompareSample compares the results of reading the keys of localfeed.SampleKeys with their shadows.
 func CompareSample(tx store.Tx, config *model.Config, nowMillis int64, system string, keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error) {
 	s := model.Sample{Size: len(keys), Edited: map[crdt.Field]int{}, Moved: map[string]model.MovedCount{}}
 	t := txn.New(tx, config, nowMillis)

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -18,7 +18,7 @@ import (
 func (s *site) sample() {
 	var sample model.Sample
 	s.view(func(tx store.Tx) error {
-		keys, err := inbox.SampleKeys(tx, "desk", model.SampleSize)
+		keys, err := localfeed.SampleKeys(tx, "desk", model.SampleSize)
 		if err != nil {
 			return err
 		}

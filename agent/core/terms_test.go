@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -85,7 +85,7 @@ func TestHostileOpOfFormerWriter(t *testing.T) {
 	w.sealOp(&op, value.Text("backdated"))
 	var next crdt.Position
 	acme.view(func(tx store.Tx) error {
-		f, err := inbox.GetFeed(tx, "ops")
+		f, err := localfeed.GetFeed(tx, "ops")
 		next = crdt.Position{Epoch: f.Epoch, Offset: f.Offset + 1}
 		return err
 	})

@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
@@ -61,14 +61,14 @@ func TestAValueThatStaysLocalIsIntendedOnlyByASetting(t *testing.T) {
 		globex.editShadowToo(b, "title", "by a rule")
 		id := globex.recordOf(b)
 		w.must(globex.store.Update(func(tx store.Tx) error {
-			sh, _, err := inbox.Shadow(tx, "desk", id)
+			sh, _, err := localfeed.Shadow(tx, "desk", id)
 			if err != nil {
 				return err
 			}
 			f := sh.Fields.Get("title")
 			f.Unshared = c.why
 			sh.Fields.Set("title", f)
-			return inbox.PutShadow(tx, "desk", sh)
+			return localfeed.PutShadow(tx, "desk", sh)
 		}))
 		globex.wantVerified(c.want)
 		globex.wantCounts(c.counts)

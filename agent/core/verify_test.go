@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
@@ -85,7 +85,7 @@ func (s *site) editShadowToo(key connectors.Key, field, text string) {
 	rec, _ := s.sys.Get(key)
 	id := s.recordOf(key)
 	s.w.must(s.store.Update(func(tx store.Tx) error {
-		sh, _, err := inbox.Shadow(tx, "desk", id)
+		sh, _, err := localfeed.Shadow(tx, "desk", id)
 		if err != nil {
 			return err
 		}
@@ -95,7 +95,7 @@ func (s *site) editShadowToo(key connectors.Key, field, text string) {
 		if n := len(rec.History); n > 0 {
 			sh.HistoryID = rec.History[n-1].ID
 		}
-		return inbox.PutShadow(tx, "desk", sh)
+		return localfeed.PutShadow(tx, "desk", sh)
 	}))
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -85,10 +85,10 @@ func TestWithdrawnContentLeavesTheRegisters(t *testing.T) {
 		globex.view(func(tx store.Tx) error {
 			id, _, err := shadow.ByKey(tx, "desk", b)
 			globex.w.must(err)
-			ids, err := inbox.Children(tx, "ops", id)
+			ids, err := localfeed.Children(tx, "ops", id)
 			for _, child := range ids {
 				for _, f := range []crdt.Field{"comments", "uploads"} {
-					r, err := inbox.Register(tx, crdt.Key{Pact: "ops", Type: tickets().EntriesType(f), Record: child, Field: pact.FieldEntry})
+					r, err := localfeed.Register(tx, crdt.Key{Pact: "ops", Type: tickets().EntriesType(f), Record: child, Field: pact.FieldEntry})
 					globex.w.must(err)
 					if v, err := globex.cfg.Keyring.Open(&r.Op); err == nil && strings.Contains(v.String(), "secret") {
 						n++

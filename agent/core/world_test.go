@@ -19,7 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -431,8 +431,8 @@ func (s *site) view(fn func(store.Tx) error) {
 
 // feed delivers one batch of the hub's feed. It reports false if the agent is up to date.
 func (s *site) feed() bool {
-	var f inbox.Feed
-	s.view(func(tx store.Tx) (err error) { f, err = inbox.GetFeed(tx, "ops"); return err })
+	var f localfeed.Feed
+	s.view(func(tx store.Tx) (err error) { f, err = localfeed.GetFeed(tx, "ops"); return err })
 	if f.Offset == s.w.hub.head && f.CaughtUp {
 		return false
 	}

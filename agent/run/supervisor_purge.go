@@ -71,7 +71,7 @@ func (s *Supervisor) rewriteFiles(erased []crdt.Key) error {
 	return s.db.Rewrite()
 }
 
-// ErasePact deletes the local data of a pact that has ended: its inbox, outbox, journal and spooled
+// ErasePact deletes the local data of a pact that has ended: its local feed, outbox, journal and spooled
 // attachments, and the links, holds and other state of its systems. It changes no business system.
 // It then rewrites the store, so that no file keeps the data; other pacts wait meanwhile. It fails
 // with the code ledger.not_ended if the pact is active, and waits for Run to start.

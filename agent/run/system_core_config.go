@@ -95,7 +95,7 @@ func (set *Systems) CoreConfig(candidate *binding.Binding) *model.Config {
 		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalRetention, JournalBytes: c.JournalBytes, MemberStoredBytes: c.MemberStoredBytes,
 		Systems: map[string]model.System{}, Pacts: map[crdt.Pact]*pact.Pact{},
 		Keyring: set.keyring.Load(), Seed: c.Recovery.Seed, Draining: set.draining.Load(),
-		HeadInterval: c.HeadInterval, Ended: c.Hooks.Ended,
+		AttestationInterval: c.AttestationInterval, Ended: c.Hooks.Ended,
 	}
 	for _, p := range c.Pacts {
 		out.Pacts[p.Name] = p

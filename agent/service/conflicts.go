@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -110,7 +110,7 @@ func (s *ConflictService) matchesField(key crdt.Key, field crdt.Field) bool {
 // scanOpenPage calls add for the open conflicts of a pact that the page needs, and one more. Decoding all would be
 // too slow.
 func (l *conflictList) scanOpenPage(p crdt.Pact, add func(crdt.Register) error) error {
-	open, err := inbox.ListConflicts(l.tx, p)
+	open, err := localfeed.ListConflicts(l.tx, p)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (l *conflictList) scanOpenPage(p crdt.Pact, add func(crdt.Register) error) 
 	sorted := lists.SortedKeys(byField)
 	for _, at := range sorted[:min(len(sorted), l.size+2)] { // the first may have nothing after the position
 		for _, key := range byField[at] {
-			r, err := inbox.Register(l.tx, key)
+			r, err := localfeed.Register(l.tx, key)
 			if err != nil {
 				return err
 			}
@@ -156,7 +156,7 @@ func (l *conflictList) addOfPacts(ctx context.Context) error {
 	}
 	for _, p := range pacts {
 		if l.req.IncludeResolved { // only open conflicts are indexed
-			err = inbox.Scan(l.tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
+			err = localfeed.Scan(l.tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
 		} else {
 			err = l.scanOpenPage(p.Name, add)
 		}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -56,7 +56,7 @@ func TestDeleteIsTheCurrentVersionOfItsFields(t *testing.T) {
 			Key: key.Sibling(crdt.FieldLifecycle), Author: author, Seq: 2, Stamp: 2, Value: crdt.Lifecycle{Deleted: deleted}.Envelope(),
 		}, crdt.Position{Epoch: 1, Offset: 2})
 		err := store.NewMemory().Update(func(tx store.Tx) error {
-			if _, err := inbox.Put(tx, &life); err != nil {
+			if _, err := localfeed.Put(tx, &life); err != nil {
 				return err
 			}
 			c := fields.Conflict{Conflict: crdt.NewConflict(&edit, &life), Current: edit}

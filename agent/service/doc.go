@@ -24,5 +24,5 @@
 // # Summaries for partners
 //
 // The package tells partners how this agent's systems stand, and finds out from their summaries which of this
-// agent's changes they have not applied. The summaries travel in heads. Syncing never depends on them.
+// agent's changes they have not applied. The summaries travel in attestations. Syncing never depends on them.
 package service

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -112,7 +112,7 @@ func (s *ErasureService) findRecord(name *adminv1.RecordName) (key crdt.Key, twi
 // twinsOf returns the records as which other pacts share the local copies of a record.
 func (s *ErasureService) twinsOf(tx store.Tx, key crdt.Key) (twins []crdt.Key, err error) {
 	for _, system := range s.SystemsFor(key) {
-		own, linked, err := inbox.Shadow(tx, system.Name, key.Record)
+		own, linked, err := localfeed.Shadow(tx, system.Name, key.Record)
 		if err != nil {
 			return nil, err
 		}

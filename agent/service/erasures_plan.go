@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -69,7 +69,7 @@ func (s *ErasureService) fillPlan(t *txn.Txn, p plan, deleteLocal bool) (err err
 	if p.Title, err = Title(t, s.PactFor(p.key), p.key); err != nil {
 		return err
 	}
-	children, err := inbox.Children(t.Tx, p.key.Pact, p.key.Record)
+	children, err := localfeed.Children(t.Tx, p.key.Pact, p.key.Record)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func addLocalCopy(t *txn.Txn, p plan, system *System, deleteLocal bool) error {
 }
 
 func addRemoteCopies(t *txn.Txn, p plan) error {
-	linked, err := inbox.LinksOf(t.Tx, p.key)
+	linked, err := localfeed.LinksOf(t.Tx, p.key)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func addRemoteCopies(t *txn.Txn, p plan) error {
 	}
 	terms := t.Config.Pacts[p.key.Pact]
 	for _, f := range linked {
-		r, err := inbox.Register(t.Tx, p.key.Sibling(f))
+		r, err := localfeed.Register(t.Tx, p.key.Sibling(f))
 		if err != nil {
 			return err
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -19,7 +19,7 @@ import (
 // it calls no system, and an erasure removes them.
 func (t *timeline) copyFields(tx store.Tx, key crdt.Key, readOnly bool) (all []*adminv1.FieldInCopy, err error) {
 	for _, system := range t.env.SystemsFor(key) {
-		sh, linked, err := inbox.Shadow(tx, system.Name, key.Record)
+		sh, linked, err := localfeed.Shadow(tx, system.Name, key.Record)
 		if err != nil {
 			return nil, err
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -242,7 +242,7 @@ func (s *HistoryService) fileWaits(tx store.Tx, p *pact.Pact, system *System, ke
 	if f, ok := p.Field(key.Field); !ok || f.Type != pact.TypeAttachments {
 		return false, nil
 	}
-	sh, linked, err := inbox.Shadow(tx, system.Name, key.Record)
+	sh, linked, err := localfeed.Shadow(tx, system.Name, key.Record)
 	if err != nil {
 		return false, err
 	}
@@ -258,7 +258,7 @@ func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *System, key crdt.K
 	if f, ok := p.Field(key.Field); !ok || f.Type != pact.TypePerson || !b.Sends(key.Field) {
 		return false, nil
 	}
-	sh, linked, err := inbox.Shadow(tx, system.Name, key.Record)
+	sh, linked, err := localfeed.Shadow(tx, system.Name, key.Record)
 	if err != nil {
 		return false, err
 	}
@@ -273,7 +273,7 @@ func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *System, key crdt.K
 
 // compareShadow compares the last observed state of a field with its current versions.
 func compareShadow(tx store.Tx, t *timeline, system *System, key crdt.Key, field *adminv1.ExplainFieldResponse) (adminv1.FieldInSystem_State, error) {
-	sh, linked, err := inbox.Shadow(tx, system.Name, key.Record)
+	sh, linked, err := localfeed.Shadow(tx, system.Name, key.Record)
 	if err != nil {
 		return 0, err
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -26,7 +26,7 @@ func (s *HistoryService) systemsToShow(tx store.Tx, key crdt.Key) ([]*System, er
 	if len(systems) == len(linked) {
 		return systems, nil
 	}
-	links, err := inbox.LinksOf(tx, key)
+	links, err := localfeed.LinksOf(tx, key)
 	if err != nil {
 		return nil, err
 	}

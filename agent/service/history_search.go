@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -166,7 +166,7 @@ func (s *HistoryService) recent(tx store.Tx, pactName string, size int, position
 // follower with that ID follows.
 func (s *HistoryService) recordOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) (key crdt.Key, ok bool, err error) {
 	for _, system := range s.SystemsOf(p.Name) {
-		if sh, _, err := inbox.Shadow(tx, system.Name, id); err != nil {
+		if sh, _, err := localfeed.Shadow(tx, system.Name, id); err != nil {
 			return key, false, err
 		} else if sh.IsFollower() {
 			return system.RecordKey(sh.Shared()), true, nil

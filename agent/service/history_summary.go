@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -87,7 +87,7 @@ func (s *HistoryService) summarizeOne(tx store.Tx, key crdt.Key) (*adminv1.Share
 	if err != nil {
 		return nil, err
 	}
-	conflicts, err := inbox.ConflictsOf(tx, key)
+	conflicts, err := localfeed.ConflictsOf(tx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func TitleField(p *pact.Pact) crdt.Field {
 
 // lastChange returns the time of the newest journal line of a record or of its entries, or 0.
 func lastChange(tx store.Tx, key crdt.Key) (last int64, err error) {
-	children, err := inbox.Children(tx, key.Pact, key.Record)
+	children, err := localfeed.Children(tx, key.Pact, key.Record)
 	if err != nil {
 		return 0, err
 	}
@@ -154,7 +154,7 @@ func (s *HistoryService) copies(tx store.Tx, key crdt.Key) ([]*adminv1.SystemCop
 	for _, system := range systems {
 		c := &adminv1.SystemCopy{Site: string(s.Site), System: system.Name, State: adminv1.SystemCopy_STATE_NOT_LINKED}
 		copies, local[system.Name] = append(copies, c), c
-		sh, linked, err := inbox.Shadow(tx, system.Name, key.Record)
+		sh, linked, err := localfeed.Shadow(tx, system.Name, key.Record)
 		if err != nil {
 			return nil, err
 		}
@@ -191,7 +191,7 @@ func (s *HistoryService) isOwnSystem(key crdt.Key, site crdt.Site, name string) 
 
 // addStops marks the copies that other agents no longer sync, and adds those that have no number.
 func (s *HistoryService) addStops(tx store.Tx, key crdt.Key, copies []*adminv1.SystemCopy) ([]*adminv1.SystemCopy, error) {
-	registers, err := inbox.OfRecord(tx, key)
+	registers, err := localfeed.OfRecord(tx, key)
 	if err != nil {
 		return nil, err
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -100,7 +100,7 @@ func (t *timeline) sortEvents() {
 // loadOps adds the ops of a record whose values are still stored: the winners and the
 // conflict losers in the inbox, and the ops in the outbox.
 func (t *timeline) loadOps(tx store.Tx, key crdt.Key) error {
-	registers, err := inbox.OfRecord(tx, key)
+	registers, err := localfeed.OfRecord(tx, key)
 	if err != nil {
 		return err
 	}

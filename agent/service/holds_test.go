@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -24,7 +24,7 @@ func open(t *testing.T, s *HoldService, name string, nowMillis int64, linked boo
 	h := model.Hold{System: "desk", Record: crdt.RecordID{name[0]}, Field: "priority", Key: connectors.Key(name), Code: "value.unmapped", Outgoing: true, Value: name}
 	if err := s.Store.Update(func(tx store.Tx) error {
 		if linked {
-			if err := inbox.PutShadow(tx, h.System, &shadow.Record{ID: h.Record, Key: h.Key}); err != nil {
+			if err := localfeed.PutShadow(tx, h.System, &shadow.Record{ID: h.Record, Key: h.Key}); err != nil {
 				return err
 			}
 		}

@@ -7,8 +7,8 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -66,7 +66,7 @@ func (v *inboxView) conflictEntries() (all []*inboxEntry, err error) {
 		}
 	}
 	for _, p := range v.Pacts {
-		open, err := inbox.ListConflicts(v.tx, p.Name)
+		open, err := localfeed.ListConflicts(v.tx, p.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -108,7 +108,7 @@ func (v *inboxView) isDecided(conflict, register crdt.Key) (bool, error) {
 	if pending, err := outbox.Pending(v.tx, register); err != nil || len(pending) == 0 {
 		return false, err
 	}
-	r, err := inbox.Register(v.tx, conflict)
+	r, err := localfeed.Register(v.tx, conflict)
 	if err != nil {
 		return false, err
 	}
@@ -148,7 +148,7 @@ func (v *inboxView) loadConflict(ref *conflictRef) (*adminv1.Conflict, crdt.Key,
 		c, err := v.describeOverwritten(v.tx, ref.overwritten.System, ref.key, ref.overwritten)
 		return c, ref.key, err
 	}
-	r, err := inbox.Register(v.tx, ref.key)
+	r, err := localfeed.Register(v.tx, ref.key)
 	if err != nil {
 		return nil, ref.key, err
 	}

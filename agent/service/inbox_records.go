@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -136,7 +136,7 @@ func (v *inboxView) addRecord(out *adminv1.InboxRecord, key crdt.Key, first stri
 	systems := v.SystemsFor(key)
 	slices.SortStableFunc(systems, func(a, b *System) int { return cmp.Compare(boolRank(b.Name == first), boolRank(a.Name == first)) })
 	for _, system := range systems {
-		sh, linked, err := inbox.Shadow(v.tx, system.Name, key.Record)
+		sh, linked, err := localfeed.Shadow(v.tx, system.Name, key.Record)
 		if err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -24,7 +24,7 @@ import (
 
 // describeJob adds the progress of a job to out.
 func (e *Env) describeJob(tx store.Tx, system *System, j scan.Scan, out *adminv1.Scan) error {
-	feed, err := inbox.GetFeed(tx, system.Pact.Name)
+	feed, err := localfeed.GetFeed(tx, system.Pact.Name)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -61,7 +61,7 @@ func (s *PeopleService) FindPerson(ctx context.Context, req *adminv1.FindPersonR
 			return nil, err
 		}
 	}
-	stored, err := Read(s.Env, inbox.Pacts)
+	stored, err := Read(s.Env, localfeed.Pacts)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (s *personSearch) response(tx store.Tx) (*adminv1.FindPersonResponse, error
 }
 
 func isStored(tx store.Tx, record crdt.Key) (bool, error) {
-	received, err := inbox.OfRecord(tx, record)
+	received, err := localfeed.OfRecord(tx, record)
 	if err != nil {
 		return false, err
 	}

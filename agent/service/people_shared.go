@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -41,7 +41,7 @@ func (s *personSearch) searchPact(ctx context.Context, p *pact.Pact) error {
 		}
 	}
 	err := s.Store.View(func(tx store.Tx) error {
-		feed, err := inbox.GetFeed(tx, p.Name)
+		feed, err := localfeed.GetFeed(tx, p.Name)
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func (s *personSearch) searchPact(ctx context.Context, p *pact.Pact) error {
 		for i := range unsent {
 			visit(&unsent[i].Op)
 		}
-		return inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
+		return localfeed.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
 			visit(&r.Op)
 			return ctx.Err()
 		})

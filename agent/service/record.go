@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -135,7 +135,7 @@ func (e *Env) isStored(tx store.Tx, p *pact.Pact, id crdt.RecordID) (bool, error
 		}
 	}
 	for _, s := range e.SystemsFor(key) {
-		_, linked, err := inbox.Shadow(tx, s.Name, id)
+		_, linked, err := localfeed.Shadow(tx, s.Name, id)
 		if err != nil {
 			return false, err
 		}
@@ -174,7 +174,7 @@ func LinkedShadow(tx store.Tx, system string, key connectors.Key) (*shadow.Recor
 	if !linked {
 		return nil, nil
 	}
-	sh, _, err := inbox.Shadow(tx, system, id)
+	sh, _, err := localfeed.Shadow(tx, system, id)
 	return sh, err
 }
 
@@ -213,7 +213,7 @@ func ShadowByNumber(tx store.Tx, system, number string) (*shadow.Record, error) 
 		return nil, err
 	}
 	for _, id := range ids {
-		sh, _, err := inbox.Shadow(tx, system, id)
+		sh, _, err := localfeed.Shadow(tx, system, id)
 		if err != nil || hasNumber(sh) {
 			return sh, err
 		}
@@ -283,7 +283,7 @@ func ParseField(p *pact.Pact, name string) (crdt.Field, error) {
 func (e *Env) LocalRecords(tx store.Tx, key crdt.Key) ([]*adminv1.LocalRecord, error) {
 	var locals []*adminv1.LocalRecord
 	for _, s := range e.SystemsOf(key.Pact) {
-		sh, linked, err := inbox.Shadow(tx, s.Name, key.Record)
+		sh, linked, err := localfeed.Shadow(tx, s.Name, key.Record)
 		if err != nil {
 			return nil, err
 		}
@@ -303,7 +303,7 @@ func (e *Env) Followers(tx store.Tx, key crdt.Key) ([]*adminv1.LocalRecord, erro
 			return nil, err
 		}
 		for _, id := range ids {
-			sh, linked, err := inbox.Shadow(tx, s.Name, id)
+			sh, linked, err := localfeed.Shadow(tx, s.Name, id)
 			if err != nil {
 				return nil, err
 			}

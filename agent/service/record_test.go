@@ -7,8 +7,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -33,7 +33,7 @@ func TestFindRecordAcceptsEveryName(t *testing.T) {
 		{"snow", sysID, "INC0010002"},
 	} {
 		err := env.Store.Update(func(tx store.Tx) error {
-			return inbox.PutShadow(tx, r[0], &shadow.Record{ID: crdt.RecordID{byte(i + 1)}, Key: connectors.Key(r[1]), Number: r[2]})
+			return localfeed.PutShadow(tx, r[0], &shadow.Record{ID: crdt.RecordID{byte(i + 1)}, Key: connectors.Key(r[1]), Number: r[2]})
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -42,7 +42,7 @@ func TestFindRecordAcceptsEveryName(t *testing.T) {
 	err := env.Store.Update(func(tx store.Tx) error {
 		comment := crdt.Register{Op: crdttest.Op(crdt.StampOf(1000, 0), "globex", 1, "hello")}
 		comment.Op.Key = crdt.Key{Pact: "tickets", Type: tickets.EntriesType("comments"), Record: crdt.RecordID{20}, Field: pact.FieldEntry}
-		if _, err := inbox.Put(tx, &comment); err != nil {
+		if _, err := localfeed.Put(tx, &comment); err != nil {
 			return err
 		}
 		return journal.Add(tx, "bugs", crdt.RecordID{21}, 1, []journal.Line{{Kind: journal.Edited}})

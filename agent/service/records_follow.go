@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -108,7 +108,7 @@ func (s *RecordService) isUnclaimed(tx store.Tx, o *offer, key connectors.Key) (
 	if _, err := t.LoadIdentity(); err != nil || len(o.to.Pact.Members) > 2 {
 		return false, err
 	}
-	fields, err := inbox.LinksOf(tx, record)
+	fields, err := localfeed.LinksOf(tx, record)
 	if err != nil {
 		return false, err
 	}

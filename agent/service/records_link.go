@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -65,7 +65,7 @@ func (s *RecordService) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkR
 		return resp, nil
 	}
 	before, err := Read(s.Env, func(tx store.Tx) (*shadow.Record, error) {
-		sh, _, err := inbox.Shadow(tx, c.system.Name, c.record.Record)
+		sh, _, err := localfeed.Shadow(tx, c.system.Name, c.record.Record)
 		return sh, err
 	})
 	if err != nil {
@@ -237,7 +237,7 @@ func (s *RecordService) readLocal(ctx context.Context, system *System, name stri
 	}
 	sh, err := Read(s.Env, func(tx store.Tx) (sh *shadow.Record, err error) {
 		if id, err := crdt.ParseRecordID(name); err == nil {
-			sh, _, err = inbox.Shadow(tx, system.Name, id)
+			sh, _, err = localfeed.Shadow(tx, system.Name, id)
 			return sh, err
 		}
 		if _, resolves := system.Source.(connectors.Resolver); resolves {

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -88,7 +88,7 @@ func (s *RecordService) ListPairs(ctx context.Context, req *adminv1.ListPairsReq
 			}
 			pair := &adminv1.LinkPair{Local: cmp.Or(sh.Number, string(key)), Follows: sh.IsFollower()}
 			for _, n := range numbers {
-				other, _, err := inbox.Shadow(tx, n.System, sh.Shared())
+				other, _, err := localfeed.Shadow(tx, n.System, sh.Shared())
 				switch own := n.Site == s.Site; {
 				case err != nil:
 					return err

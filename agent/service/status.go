@@ -23,7 +23,7 @@ import (
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -160,7 +160,7 @@ func (s *StatusService) pactStatus(tx store.Tx, p *pact.Pact, up uplink.PactStat
 	if err != nil {
 		return nil, err
 	}
-	open, err := inbox.CountConflicts(tx, p.Name)
+	open, err := localfeed.CountConflicts(tx, p.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -168,15 +168,15 @@ func (s *StatusService) pactStatus(tx store.Tx, p *pact.Pact, up uplink.PactStat
 	if err != nil {
 		return nil, err
 	}
-	pendingHeads, err := reports.CountPending(tx, s.Engine.Core(), p)
+	pendingAttestations, err := reports.CountPending(tx, s.Engine.Core(), p)
 	if err != nil {
 		return nil, err
 	}
-	oldest, err := outbox.Unacked(tx, p.Name, 0, pendingHeads+1)
+	oldest, err := outbox.Unacked(tx, p.Name, 0, pendingAttestations+1)
 	if err != nil {
 		return nil, err
 	}
-	oldest = slices.DeleteFunc(oldest, func(e outbox.Entry) bool { return e.Op.Key.IsHead() })
+	oldest = slices.DeleteFunc(oldest, func(e outbox.Entry) bool { return e.Op.Key.IsAttestation() })
 	var waited time.Duration
 	if len(oldest) > 0 { // the time of the edit would mislead: a backfill sends edits that are years old
 		waited = max(s.Now().Sub(time.UnixMilli(oldest[0].SinceMillis)), 0)
@@ -187,14 +187,14 @@ func (s *StatusService) pactStatus(tx store.Tx, p *pact.Pact, up uplink.PactStat
 	}
 	status := &adminv1.PactStatus{
 		Pact: string(p.Name), Version: p.Version, Refused: up.Refused, Cursor: uint64(up.Cursor), Head: uint64(up.Head),
-		Outbox: uint32(state.Len) - uint32(pendingHeads), Lag: durationpb.New(waited), Conflicts: uint32(open), PartnerPauses: announced, Partners: s.partners(p.Name),
+		Outbox: uint32(state.Len) - uint32(pendingAttestations), Lag: durationpb.New(waited), Conflicts: uint32(open), PartnerPauses: announced, Partners: s.partners(p.Name),
 		Reseeding: reseed.Open, ReseedAccepted: uint32(reseed.Accepted), ReseedRefused: uint32(reseed.Refused), ReseedRemaining: uint32(reseed.Remaining),
 		SiteLimitBytes: up.SiteLimit,
 	}
 	if status.Storage, err = s.memberStorage(tx, p, &up); err != nil {
 		return nil, err
 	}
-	return status, s.addHeads(tx, p, status)
+	return status, s.addAttestations(tx, p, status)
 }
 
 func (s *StatusService) systemStatus(tx store.Tx, system *System) (*adminv1.SystemStatus, error) {

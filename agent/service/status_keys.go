@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -28,7 +28,7 @@ func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, 
 		p.Message = fmt.Sprintf("sync %s: Entente has no current encryption key, so nothing syncs until one arrives", name)
 		return p, nil
 	}
-	waits, err := inbox.ListKeyWaits(tx, name, "", maxKeyWaits)
+	waits, err := localfeed.ListKeyWaits(tx, name, "", maxKeyWaits)
 	if err != nil {
 		return nil, err
 	}
@@ -38,11 +38,11 @@ func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, 
 		if age < feed.KeyGrace {
 			continue
 		}
-		r, err := inbox.Register(tx, w.Register)
+		r, err := localfeed.Register(tx, w.Register)
 		if err != nil {
 			return nil, err
 		}
-		if p.Since = timestamppb.New(since); w.KeyID == inbox.DisclosureKeyID {
+		if p.Since = timestamppb.New(since); w.KeyID == localfeed.DisclosureKeyID {
 			p.Message = fmt.Sprintf("sync %s: records from before your side joined arrive once their side has checked that they are still shared; "+
 				"record %s, by %s, has waited for %s", name, w.Register.Record, r.Op.Author.Site, age)
 			p.Remedy = "Ask that partner whether its sync is running."
@@ -51,7 +51,7 @@ func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, 
 		if !s.Keyring().LacksKey(&r.Op) {
 			continue // the key has just arrived
 		}
-		counts, err := inbox.CountKeyWaits(tx, name)
+		counts, err := localfeed.CountKeyWaits(tx, name)
 		p.Message = fmt.Sprintf("sync %s: %d received values are applied once their encryption keys arrive; field %s of record %s, by %s, has waited for %s",
 			name, counts.All, s.Pact(name).FieldOf(w.Register), w.Register.Record, r.Op.Author.Site, age)
 		p.Remedy = "Check that the other members are online, or edit the field again."

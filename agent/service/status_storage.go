@@ -3,7 +3,7 @@ package service
 import (
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/quota"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -12,7 +12,7 @@ import (
 
 // memberStorage returns what each member of p stores. up is the state of p at the hub.
 func (s *StatusService) memberStorage(tx store.Tx, p *pact.Pact, up *uplink.PactStatus) (out []*adminv1.MemberStorage, err error) {
-	usage, err := inbox.GetUsage(tx, p.Name)
+	usage, err := localfeed.GetUsage(tx, p.Name)
 	if err != nil {
 		return nil, err
 	}

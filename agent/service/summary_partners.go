@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// silentIntervals is how long a partner may be behind without sending a head. One interval is enough for a partner
+// silentIntervals is how long a partner may be behind without sending an attestation. One interval is enough for a partner
 // that runs.
 const silentIntervals = 4
 
@@ -35,9 +35,9 @@ type partner struct {
 	agent crdt.AgentName
 }
 
-// silence is since when a partner's newest head has been outdated.
+// silence is since when a partner's newest attestation has been outdated.
 type silence struct {
-	head        crdt.Position
+	attestation crdt.Position
 	sinceMillis int64
 }
 
@@ -59,7 +59,7 @@ func (s *Summaries) watchPartners(t *txn.Txn, p *pact.Pact) error {
 		switch old, known := s.behind[key]; {
 		case r.Current || !connected:
 			delete(s.behind, key)
-		case !known || old.head != r.Position || old.sinceMillis > t.Now:
+		case !known || old.attestation != r.Position || old.sinceMillis > t.Now:
 			s.behind[key] = silence{r.Position, t.Now}
 		}
 	}
@@ -70,7 +70,7 @@ func (s *Summaries) isSilent(name crdt.Pact, r *reports.Report, nowMillis int64)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old, known := s.behind[partner{name, r.Site, r.Agent}]
-	return known && old.head == r.Position && nowMillis-old.sinceMillis >= silentIntervals*s.Interval.Milliseconds()
+	return known && old.attestation == r.Position && nowMillis-old.sinceMillis >= silentIntervals*s.Interval.Milliseconds()
 }
 
 // standing is what is known about one partner.
@@ -202,7 +202,7 @@ func (s *Summaries) addPresence(st *standing, name crdt.Pact, r *reports.Report,
 	return true
 }
 
-// addNotReceived adds the changes after the partner's head. explained means that st.Obstacle is their reason.
+// addNotReceived adds the changes after the partner's attestation. explained means that st.Obstacle is their reason.
 func (st *standing) addNotReceived(t *txn.Txn, p *pact.Pact, r *reports.Report, explained bool) error {
 	all, cut, err := reports.NotReceived(t, p, r)
 	all, more := reports.OldestAndNewest(all, func(c reports.OwnChange) int64 { return c.SinceMillis })

@@ -21,7 +21,7 @@ import (
 // Summaries publishes and reads summaries. All exported fields are required. It is safe for concurrent use.
 type Summaries struct {
 	*Env
-	// Interval is the time between two looks at the systems. It is the least time between two heads.
+	// Interval is the time between two looks at the systems. It is the least time between two attestations.
 	Interval time.Duration
 
 	// waiting has, for each pact, when each change without a hold was first seen. Only Run uses it.
@@ -47,7 +47,7 @@ func (s *Summaries) update(p *pact.Pact) error {
 	if err := s.Store.View(func(tx store.Tx) error { return s.watchPartners(s.begin(tx), p) }); err != nil {
 		return err
 	}
-	if len(s.SystemsOf(p.Name)) == 0 { // only an agent with a system emits heads
+	if len(s.SystemsOf(p.Name)) == 0 { // only an agent with a system emits attestations
 		return nil
 	}
 	var summary reports.Summary

@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/operator"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -118,11 +118,11 @@ func (s *UndoService) findCandidates(tx store.Tx, sel *selection) (found []rever
 // for all registers of the pact.
 func scanRegisters(tx store.Tx, sel *selection, fn func(crdt.Register) error) error {
 	if sel.records == nil {
-		return inbox.Scan(tx, sel.pact.Name, nil, func(_ []byte, r crdt.Register) error { return fn(r) })
+		return localfeed.Scan(tx, sel.pact.Name, nil, func(_ []byte, r crdt.Register) error { return fn(r) })
 	}
 	ids := maps.Clone(sel.records)
 	for id := range sel.records {
-		children, err := inbox.Children(tx, sel.pact.Name, id)
+		children, err := localfeed.Children(tx, sel.pact.Name, id)
 		if err != nil {
 			return err
 		}
@@ -136,7 +136,7 @@ func scanRegisters(tx store.Tx, sel *selection, fn func(crdt.Register) error) er
 	}
 	for id := range ids {
 		for _, recordType := range types {
-			registers, err := inbox.OfRecord(tx, crdt.Key{Pact: sel.pact.Name, Type: recordType, Record: id})
+			registers, err := localfeed.OfRecord(tx, crdt.Key{Pact: sel.pact.Name, Type: recordType, Record: id})
 			if err != nil {
 				return err
 			}

@@ -59,9 +59,9 @@ type System struct {
 	Rate float64
 	// Defaults selects the connector's rate limit and the default of agent.System.AmbiguousWait.
 	Defaults bool
-	// PausedBy and HeadInterval are as in agent.Config.
+	// PausedBy and AttestationInterval are as in agent.Config.
 	PausedBy     string
-	HeadInterval time.Duration
+	AttestationInterval time.Duration
 	// Wrap, if set, returns the object that the agent uses in place of the connector's.
 	Wrap func(connectors.Object) connectors.Object
 }
@@ -179,7 +179,7 @@ func (a *Agent) run(conn connectors.Connection) error {
 	}
 	c := agent.Config{
 		Site: id.Site, Name: id.Name, Dir: filepath.Join(r.dir, string(a.site)), Hub: []string{r.address}, Dial: config.Dialer(peer),
-		Pacts: []*pact.Pact{r.pact}, Keyring: a.newKeyring(), Software: "rig", PausedBy: a.PausedBy, HeadInterval: a.HeadInterval, Log: r.log.With("site", a.site),
+		Pacts: []*pact.Pact{r.pact}, Keyring: a.newKeyring(), Software: "rig", PausedBy: a.PausedBy, AttestationInterval: a.AttestationInterval, Log: r.log.With("site", a.site),
 		Connections: []agent.Connection{{Name: a.Connector, Connection: conn, Secret: a.Auth.Secret}},
 		Systems: []agent.System{{
 			Name: a.binding.System(), Connection: a.Connector, Object: a.object, Binding: a.binding, Poll: a.Poll,

@@ -102,7 +102,7 @@ func (o CompanyOptions) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site,
 		Dial:     config.DialerWith(cmp.Or(o.Dialer, new(hubdial.Dialer)), tls),
 		Recovery: credentials.NewRecovery(),
 		Pacts:    []*pact.Pact{shared}, Software: "test", Log: slog.New(slog.DiscardHandler),
-		HeadInterval: time.Hour, // tests compare the hub's registers, which a head would change
+		AttestationInterval: time.Hour, // tests compare the hub's registers, which an attestation would change
 		Systems: []agent.System{{
 			Name: "tracker", Object: system.Object(), Binding: bound, Poll: 10 * time.Millisecond, AmbiguousWait: time.Second,
 		}},

@@ -54,7 +54,7 @@ type taskResult struct {
 func newAgent(w *world, site crdt.Site, systems []*system, skew time.Duration) *agent {
 	a := &agent{w: w, store: store.NewMemory(), systems: systems, skew: skew, cfg: &model.Config{
 		Site: site, Agent: agentName, Pacts: map[crdt.Pact]*pact.Pact{scenario.PactName: w.config.Pact},
-		Systems: map[string]model.System{}, BackoffMax: 4 * time.Second, HeadInterval: headInterval,
+		Systems: map[string]model.System{}, BackoffMax: 4 * time.Second, AttestationInterval: attestationInterval,
 	}}
 	a.setKeys(0)
 	for _, sys := range systems {

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/bench/sim/trace"
 	"github.com/entente-sync/entente/crdt"
@@ -29,7 +29,7 @@ type hostileWorld struct {
 	hubs map[*agent]*hub
 }
 
-// runHostile calls test with three agents that have synced one record of acme and matched heads.
+// runHostile calls test with three agents that have synced one record of acme and matched attestations.
 func runHostile(t *testing.T, test func(w *hostileWorld)) {
 	t.Helper()
 	runHonest(t, func(w *hostileWorld) {
@@ -139,10 +139,10 @@ func (w *hostileWorld) editText(a *agent, field string) {
 	w.editTexts(place{sys, key}, &rec, field)
 }
 
-// register returns the first register with the given name in an agent's inbox.
+// register returns the first register with the given name in an agent's local feed.
 func (w *hostileWorld) register(a *agent, field crdt.Field) (found crdt.Register) {
 	a.view(func(tx store.Tx) error {
-		return inbox.Scan(tx, scenario.PactName, nil, func(_ []byte, r crdt.Register) error {
+		return localfeed.Scan(tx, scenario.PactName, nil, func(_ []byte, r crdt.Register) error {
 			if found.IsZero() && r.Op.Key.Field == field {
 				found = r
 			}
@@ -156,7 +156,7 @@ func (w *hostileWorld) register(a *agent, field crdt.Field) (found crdt.Register
 func (w *hostileWorld) wantAlarms(a *agent, want ...string) {
 	w.t.Helper()
 	var got []string
-	for _, alarm := range a.headStatus().Alarms {
+	for _, alarm := range a.attestationStatus().Alarms {
 		if got = append(got, alarm.Code); alarm.Partner != "" {
 			got[len(got)-1] += " " + alarm.Partner
 		}
@@ -168,7 +168,7 @@ func (w *hostileWorld) wantAlarms(a *agent, want ...string) {
 
 func (w *hostileWorld) wantMatch() {
 	for _, a := range w.agents {
-		w.checkHeadsMatch(a)
+		w.checkAttestationsMatch(a)
 	}
 }
 
@@ -294,7 +294,7 @@ func TestHostileHubShowsDifferentHistories(t *testing.T) {
 		w.editText(w.globex, w.globex.systems[0].profile.Description)
 		w.sync()
 		for _, pair := range [][2]*agent{{w.acme, w.globex}, {w.globex, w.acme}} {
-			if alarms := pair[0].headStatus().Alarms; !slices.ContainsFunc(alarms, func(a reports.Alarm) bool { return a.Partner == pair[1].name() }) {
+			if alarms := pair[0].attestationStatus().Alarms; !slices.ContainsFunc(alarms, func(a reports.Alarm) bool { return a.Partner == pair[1].name() }) {
 				t.Errorf("%s does not report %s: %v", pair[0].site(), pair[1].site(), alarms)
 			}
 		}
@@ -323,7 +323,7 @@ func TestHostileHubShowsDifferentPactVersions(t *testing.T) {
 	})
 }
 
-// The hub pretends to globex that it was restored, and relays the heads so that everybody seems to
+// The hub pretends to globex that it was restored, and relays the attestations so that everybody seems to
 // be online.
 func TestHostileHubKeepsMembersInDifferentEpochs(t *testing.T) {
 	runHostile(t, func(w *hostileWorld) {
@@ -335,23 +335,23 @@ func TestHostileHubKeepsMembersInDifferentEpochs(t *testing.T) {
 		w.sync()
 		w.wantAlarms(w.globex) // so far, the others may be offline
 
-		w.inject(w.acme, w.register(w.globex, crdt.HeadField("globex", agentName)))
+		w.inject(w.acme, w.register(w.globex, crdt.AttestationField("globex", agentName)))
 		w.wantAlarms(w.acme, "feed.epoch_split globex/main")
 		w.editTitle(w.acme)
 		w.sync()
-		w.inject(w.globex, w.register(w.acme, crdt.HeadField("acme", agentName)))
+		w.inject(w.globex, w.register(w.acme, crdt.AttestationField("acme", agentName)))
 		w.wantAlarms(w.globex, "feed.epoch_split acme/main")
 	})
 }
 
 // This looks like a partner that is offline. Only the digests show it.
-func TestHostileHubWithholdsOpsAndHeads(t *testing.T) {
+func TestHostileHubWithholdsOpsAndAttestations(t *testing.T) {
 	runHostile(t, func(w *hostileWorld) {
-		before := w.globex.headStatus()
+		before := w.globex.attestationStatus()
 		w.withhold(func(to *agent, op *crdt.Op) bool { return (to == w.globex) != (op.Author.Site == "globex") })
 		w.editTitle(w.acme)
 		w.sync()
-		if after := w.globex.headStatus(); after.Digest == w.acme.headStatus().Digest || !slices.Equal(after.Partners, before.Partners) {
+		if after := w.globex.attestationStatus(); after.Digest == w.acme.attestationStatus().Digest || !slices.Equal(after.Partners, before.Partners) {
 			t.Errorf("globex has the status %v, and had %v", after, before)
 		}
 	})
@@ -369,7 +369,7 @@ func TestDroppedOpRaisesNoAlarm(t *testing.T) {
 		}
 		w.editTitle(w.acme)
 		w.sync()
-		if w.globex.headStatus().Digest == w.acme.headStatus().Digest {
+		if w.globex.attestationStatus().Digest == w.acme.attestationStatus().Digest {
 			t.Error("the digests hide the dropped op")
 		}
 		w.reread(w.globex)
@@ -446,13 +446,13 @@ func TestRefusedReseedRaisesNoAlarm(t *testing.T) {
 		a.connect()
 		var part feed.ReseedPart
 		a.view(func(tx store.Tx) (err error) {
-			part, _, err = feed.NextReseedPart(tx, scenario.PactName, 3, 1<<20, wire.OpBytes) // more than the lease and the head
+			part, _, err = feed.NextReseedPart(tx, scenario.PactName, 3, 1<<20, wire.OpBytes) // more than the lease and the attestation
 			return err
 		})
 		a.step(event.ReseedAcked{NowMillis: a.clock(), Pact: scenario.PactName, Epoch: a.session.epoch, Next: part.Next, Refused: len(part.Registers)})
 		w.agents = append(w.agents, w.globex)
 		w.sync()
-		if a.headStatus().Digest == w.globex.headStatus().Digest {
+		if a.attestationStatus().Digest == w.globex.attestationStatus().Digest {
 			t.Error("the digests hide the refused registers")
 		}
 	})

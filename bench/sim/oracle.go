@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/bench/sim/scenario"
@@ -74,7 +74,7 @@ func (w *world) checkInvariants() *finalState {
 	f := w.readFinalState()
 	for _, a := range w.agents {
 		f.checkAgentState(a)
-		f.checkHeadsMatch(a)
+		f.checkAttestationsMatch(a)
 	}
 	for _, sys := range w.systems {
 		f.checkLinks(sys)
@@ -116,7 +116,7 @@ func (f *finalState) traceFilter(id crdt.RecordID, more ...string) []string {
 
 func shortID(id crdt.RecordID) string { return hex.EncodeToString(id[:4]) }
 
-// checkAgentState checks that the agent's outbox is empty and its inbox equals the hub's registers.
+// checkAgentState checks that the agent's outbox is empty and its local feed equals the hub's registers.
 func (f *finalState) checkAgentState(a *agent) {
 	a.view(func(tx store.Tx) error {
 		all, err := outbox.List(tx, scenario.PactName)
@@ -124,7 +124,7 @@ func (f *finalState) checkAgentState(a *agent) {
 			f.fail("progress", nil, "%s: outbox has %d ops after the drain (%v)", a.site(), len(all), err)
 		}
 		n := 0
-		err = inbox.Scan(tx, scenario.PactName, nil, func(_ []byte, r crdt.Register) error {
+		err = localfeed.Scan(tx, scenario.PactName, nil, func(_ []byte, r crdt.Register) error {
 			n++
 			if want := f.registers[r.Op.Key]; want == nil || want.Digest != r.Digest {
 				f.fail("convergence", []string{shortID(r.Op.Key.Record)}, "%s and the hub differ in %s: the agent has %s",

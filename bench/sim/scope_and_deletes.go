@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
@@ -89,7 +89,7 @@ func (f *finalState) accountDetachedEdits(sys *system, accounted map[string]bool
 	sys.agent.view(func(tx store.Tx) error {
 		for _, key := range sys.mem.Keys() {
 			id := f.ids[place{sys, key}]
-			sh, ok, err := inbox.Shadow(tx, sys.name, id)
+			sh, ok, err := localfeed.Shadow(tx, sys.name, id)
 			if err != nil {
 				return err
 			}

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/crdt"
@@ -243,7 +243,7 @@ func (a *agent) queueFeed() bool {
 		a.disconnect()
 		return true
 	}
-	f := load(a, inbox.GetFeed, scenario.PactName)
+	f := load(a, localfeed.GetFeed, scenario.PactName)
 	if batch.Cursor == s.cursor && (f.CaughtUp || len(s.feed) > 0) {
 		return false
 	}

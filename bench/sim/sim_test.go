@@ -85,7 +85,7 @@ func TestSeeds(t *testing.T) {
 		first, n = seed, 1
 	}
 	first = envNumber("FROM", first)
-	var next, ran, edits, ops, heads, writes, steps, torn atomic.Uint64
+	var next, ran, edits, ops, attestations, writes, steps, torn atomic.Uint64
 	var group sync.WaitGroup
 	var mu sync.Mutex
 	var failed []sim.Result
@@ -105,7 +105,7 @@ func TestSeeds(t *testing.T) {
 				ran.Add(1)
 				edits.Add(uint64(r.Edits))
 				ops.Add(uint64(r.Ops))
-				heads.Add(uint64(r.Heads))
+				attestations.Add(uint64(r.Attestations))
 				writes.Add(uint64(r.Writes))
 				steps.Add(uint64(r.Steps))
 				torn.Add(uint64(r.Torn))
@@ -127,8 +127,8 @@ func TestSeeds(t *testing.T) {
 	// A refactoring must keep both hashes. A change of storage formats must keep the effect hash.
 	t.Logf("effect hash %.8x, store hash %.8x", sha256.Sum256(effects), sha256.Sum256(stores))
 	took := time.Since(began).Seconds()
-	t.Logf("%d seeds in %.1f s (%.1f seeds/s): %d edits, %d ops (%d heads), %d writes, %d torn commits; %d steps, %.0f steps/s on each of %d cores",
-		ran.Load(), took, float64(ran.Load())/took, edits.Load(), ops.Load(), heads.Load(), writes.Load(), torn.Load(), steps.Load(),
+	t.Logf("%d seeds in %.1f s (%.1f seeds/s): %d edits, %d ops (%d attestations), %d writes, %d torn commits; %d steps, %.0f steps/s on each of %d cores",
+		ran.Load(), took, float64(ran.Load())/took, edits.Load(), ops.Load(), attestations.Load(), writes.Load(), torn.Load(), steps.Load(),
 		float64(steps.Load())/took/float64(runtime.GOMAXPROCS(0)), runtime.GOMAXPROCS(0))
 }
 

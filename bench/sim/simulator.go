@@ -38,15 +38,15 @@ type Result struct {
 	Hash [32]byte
 	// EffectHash covers the effects of the core and the ops that reached the hub, in order. Unlike
 	// Hash, it does not depend on storage formats.
-	EffectHash [32]byte
-	Violation  *Violation // nil if all invariants held
-	Trace      []string   // lines relevant to the violation, if the trace was kept
-	Edits      int        // changes by users
-	Ops        int        // distinct ops proposed to the hub
-	Heads      int        // heads that the hub applied
-	Writes     int        // write calls to systems
-	Steps      int        // events processed by agent cores
-	Torn       int        // commits of real stores that were partly written
+	EffectHash   [32]byte
+	Violation    *Violation // nil if all invariants held
+	Trace        []string   // lines relevant to the violation, if the trace was kept
+	Edits        int        // changes by users
+	Ops          int        // distinct ops proposed to the hub
+	Attestations int        // attestations that the hub applied
+	Writes       int        // write calls to systems
+	Steps        int        // events processed by agent cores
+	Torn         int        // commits of real stores that were partly written
 
 	actions, faults int // the numbers that a script selects from
 }
@@ -91,7 +91,7 @@ func (s *Simulator) Run(seed uint64, o Options) (res Result) {
 		res.Hash, res.EffectHash = w.trace.Hashes()
 		res.Edits, res.Steps, res.Torn = w.truth.changes, w.steps, w.removeTornStores()
 		if w.hub != nil {
-			res.Ops, res.Heads = len(w.hub.ops), w.hub.countHeads()
+			res.Ops, res.Attestations = len(w.hub.ops), w.hub.countAttestations()
 		}
 		for _, sys := range w.systems {
 			res.Writes += sys.writes

@@ -54,9 +54,9 @@ func (m *Machine) configureHistory(p *pactState, days int) {
 }
 
 // hasHistory reports whether a register of the record belongs in a history. Only the newest version is of
-// use for an agent's head, for its private checkpoints, and for an erasure.
+// use for an agent's attestation, for its private shadow digests, and for an erasure.
 func (r *record) hasHistory(key *crdt.Key) bool {
-	return !r.erased && !key.IsHead() && !key.Field.IsPrivate() && !key.Field.IsErasure()
+	return !r.erased && !key.IsAttestation() && !key.Field.IsPrivate() && !key.Field.IsErasure()
 }
 
 // keepsHistory reports whether the replaced versions of a register are kept.

@@ -26,9 +26,9 @@ func newHistoryLog(t tb) *log {
 }
 
 // The ops are in one change, so the history must keep a part of its row.
-func TestHistoryOmitsHeadsAndCheckpoints(t *testing.T) {
+func TestHistoryOmitsAttestationsAndShadowDigests(t *testing.T) {
 	l := newHistoryLog(t)
-	head, link, title := key(1, crdt.HeadField("acme", "main")), key(1, crdt.LinkField("acme", "desk")), key(1, "title")
+	head, link, title := key(1, crdt.AttestationField("acme", "main")), key(1, crdt.LinkField("acme", "desk")), key(1, "title")
 	head.Record = crdt.LeaseRecord()
 	var seq crdt.Seq
 	last := map[crdt.Key]crdt.OpID{}

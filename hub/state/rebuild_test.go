@@ -53,9 +53,9 @@ func TestReseedRestoresSameState(t *testing.T) {
 		s.checkConverged()
 		before, info := s.registers(), s.info()
 		for _, a := range s.agents[1:] { // only one agent needs to be caught up
-			for _, k := range sorted(a.inbox) {
-				if r := a.inbox[k]; rapid.IntRange(0, 3).Draw(t, "lacks") == 0 && !r.Op.Key.Field.IsConflict() {
-					delete(a.inbox, k)
+			for _, k := range sorted(a.localFeed) {
+				if r := a.localFeed[k]; rapid.IntRange(0, 3).Draw(t, "lacks") == 0 && !r.Op.Key.Field.IsConflict() {
+					delete(a.localFeed, k)
 					a.caughtUpTo = 0 // it no longer has everything up to a head
 				}
 			}
@@ -122,7 +122,7 @@ func TestReseedYieldsJoin(t *testing.T) {
 	})
 }
 
-func sorted(m map[crdt.Key]inboxEntry) []crdt.Key {
+func sorted(m map[crdt.Key]localFeedEntry) []crdt.Key {
 	return slices.SortedFunc(maps.Keys(m), crdt.Key.Compare)
 }
 
@@ -223,8 +223,8 @@ func (s *sim) handshake(a *agent) {
 	a.reseed = &pendingReseed{older: a.lineage}
 	a.lineage = info.Lineage
 	all := rapid.IntRange(0, 3).Draw(s.t, "reseeds all") == 0
-	for _, k := range sorted(a.inbox) {
-		r := a.inbox[k]
+	for _, k := range sorted(a.localFeed) {
+		r := a.localFeed[k]
 		now := crdt.Position{Epoch: s.epoch, Offset: info.Head}
 		if all || !info.Lineage.Covers(now, r.Origin) && !info.Lineage.Covers(now, r.readAt) {
 			a.reseed.registers = append(a.reseed.registers, wire.ReseedRegister{Op: r.Op, Origin: r.Origin, ReadAt: r.readAt})
@@ -293,10 +293,10 @@ func (s *sim) checkConverged() {
 	registers := s.registers()
 	for _, a := range s.agents {
 		s.readAll(a)
-		if len(a.inbox) != len(registers) {
-			s.t.Fatalf("%s has %d registers, the hub %d", a.author.Site, len(a.inbox), len(registers))
+		if len(a.localFeed) != len(registers) {
+			s.t.Fatalf("%s has %d registers, the hub %d", a.author.Site, len(a.localFeed), len(registers))
 		}
-		for k, r := range a.inbox {
+		for k, r := range a.localFeed {
 			if want := registers[k]; want.Digest != r.Digest {
 				s.t.Fatalf("%s has %s of %s, the hub %s", a.author.Site, r.Op.ID(), k, want.Op.ID())
 			}

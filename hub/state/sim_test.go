@@ -29,16 +29,16 @@ type agent struct {
 	cursor  crdt.Position
 	visible map[crdt.Key]visible
 
-	inbox      map[crdt.Key]inboxEntry // the greatest version of each register read from a feed
-	retired    int                     // length of the prefix of outbox whose effects were read from the feed
-	reseed     *pendingReseed          // nil if no reseed is in progress
-	caughtUpTo crdt.Offset             // the latest head that was reached
-	oldCursors []crdt.Position         // the heads reached in earlier epochs
-	lineage    crdt.Lineage            // as last reported by the hub
+	localFeed  map[crdt.Key]localFeedEntry // the greatest version of each register read from a feed
+	retired    int                         // length of the prefix of outbox whose effects were read from the feed
+	reseed     *pendingReseed              // nil if no reseed is in progress
+	caughtUpTo crdt.Offset                 // the latest head that was reached
+	oldCursors []crdt.Position             // the heads reached in earlier epochs
+	lineage    crdt.Lineage                // as last reported by the hub
 }
 
-// inboxEntry is a register and the position at which it was read.
-type inboxEntry struct {
+// localFeedEntry is a register and the position at which it was read.
+type localFeedEntry struct {
 	crdt.Register
 	readAt crdt.Position
 }
@@ -58,7 +58,7 @@ func newSim(t *rapid.T, l *log) *sim {
 	}
 	for _, site := range []crdt.Site{"acme", "globex", "initech"} {
 		s.agents = append(s.agents, &agent{
-			author: author(site, 1), next: 1, visible: map[crdt.Key]visible{}, inbox: map[crdt.Key]inboxEntry{},
+			author: author(site, 1), next: 1, visible: map[crdt.Key]visible{}, localFeed: map[crdt.Key]localFeedEntry{},
 			cursor: crdt.Position{Epoch: epochOne},
 		})
 	}
@@ -150,9 +150,9 @@ func (s *sim) read(a *agent) {
 	a.cursor, a.lineage = batch.Cursor, batch.Lineage
 	for _, e := range batch.Registers() {
 		reg := e.Register
-		known := a.inbox[reg.Op.Key]
+		known := a.localFeed[reg.Op.Key]
 		if known.IsZero() || reg.Compare(&known.Register) >= 0 {
-			a.inbox[reg.Op.Key] = inboxEntry{reg, crdt.Position{Epoch: s.epoch, Offset: e.Offset}}
+			a.localFeed[reg.Op.Key] = localFeedEntry{reg, crdt.Position{Epoch: s.epoch, Offset: e.Offset}}
 		}
 		if reg.Op.Key.Field.IsConflict() {
 			continue

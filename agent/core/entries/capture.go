@@ -211,7 +211,7 @@ func matchOwnEntry(p *Planner, l *collectionCtx, c *connectors.Entry) (matched b
 	if strings.Contains(c.Body, wording.Correction) { // it follows a copy that may be linked
 		candidates = loadEntries(p, l.rule)
 	}
-	saved := p.Checkpoint()
+	saved := p.ShadowDigest()
 	var unlinked []*entry
 	for i := range candidates {
 		e, sourceDigest := candidates[i].shownBy(p, c), ""

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -30,7 +30,7 @@ func WakeIfDue(t *txn.Txn, name crdt.Pact) error {
 }
 
 // Advance continues the due erasures of a pact whose feed is f.
-func Advance(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
+func Advance(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	if t.Config.Pacts[name] == nil || !f.Ready() || f.Reseed.Active {
 		return nil
 	}

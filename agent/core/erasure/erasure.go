@@ -1,7 +1,7 @@
 // Package erasure carries out the erasure of records, in these steps:
 //
 //  1. [HandleCommand] or [Expire] emits a tombstone for each entry of a record, and then one for the record.
-//  2. When the feed delivers a tombstone, the inbox drops the registers, and [Receive] replaces each
+//  2. When the feed delivers a tombstone, the local feed drops the registers, and [Receive] replaces each
 //     link and shadow by a copy: the local key, and what is needed to decide on its deletion.
 //  3. A read of the copy passes the stage Identify, which deletes it or opens a task, and keeps it from
 //     being shared again.
@@ -24,7 +24,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
@@ -38,7 +38,7 @@ import (
 type erasure struct {
 	*agentv1.Erasure
 	key crdt.Key // without a field
-	// tombstones are those in the inbox, oldest first. There is none until the hub has one.
+	// tombstones are those in the local feed, oldest first. There is none until the hub has one.
 	tombstones []crdt.Register
 }
 
@@ -53,7 +53,7 @@ func load(tx store.Tx, key crdt.Key) (*erasure, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := inbox.OfRecord(tx, key)
+	all, err := localfeed.OfRecord(tx, key)
 	all = slices.DeleteFunc(all, func(r crdt.Register) bool { return !r.Op.Key.Field.IsTombstone() })
 	slices.SortFunc(all, func(a, b crdt.Register) int { return a.Compare(&b) })
 	return &erasure{row, key.Sibling(""), all}, err
@@ -134,10 +134,10 @@ func ownTombstone(t *txn.Txn, key crdt.Key) crdt.Key {
 // maxEntriesPerStep limits the tombstones that one call of eraseEntries emits.
 const maxEntriesPerStep = 2000
 
-// eraseEntries emits tombstones for the entries of a record that the inbox still has, if this site may,
+// eraseEntries emits tombstones for the entries of a record that the local feed still has, if this site may,
 // and reports whether there are any. The hub cannot find them, because their parent is encrypted.
 func eraseEntries(t *txn.Txn, parent crdt.Key) (left bool, err error) {
-	children, err := inbox.Children(t.Tx, parent.Pact, parent.Record)
+	children, err := localfeed.Children(t.Tx, parent.Pact, parent.Record)
 	if err != nil {
 		return false, err
 	}
@@ -194,7 +194,7 @@ func setRegister(t *txn.Txn, key crdt.Key, v value.Value) error {
 	return record.Overwrite(t, "", &r, &plan.Op{Key: key, Value: v, Private: key.Field.IsPrivate(), When: plan.EditTime{Class: crdt.EvidencePoll}})
 }
 
-// Receive must be called after the inbox has stored a new version r in an erased record. first means
+// Receive must be called after the local feed has stored a new version r in an erased record. first means
 // that r has erased it.
 func Receive(t *txn.Txn, r *crdt.Register, first bool) error {
 	if first {

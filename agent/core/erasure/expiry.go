@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
@@ -51,7 +51,7 @@ func deletedSince(t *txn.Txn, key crdt.Key) (millis int64, err error) {
 	if !isOwnDelete(t, &life) {
 		return links.AbsentSince(t, key)
 	}
-	conflicts, err := inbox.ConflictsOf(t.Tx, key)
+	conflicts, err := localfeed.ConflictsOf(t.Tx, key)
 	if len(conflicts) > 0 {
 		return t.Now, err
 	}
@@ -65,7 +65,7 @@ func isOwnDelete(t *txn.Txn, life *crdt.Register) bool {
 // Expire erases the deleted records of a pact that are due. All of one day become due together, so that they
 // share a purge. hubMillis is the hub's clock, or 0. Both clocks must agree, so that one that leaps erases
 // nothing early.
-func Expire(t *txn.Txn, name crdt.Pact, f *inbox.Feed, hubMillis int64) error {
+func Expire(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, hubMillis int64) error {
 	p := t.Config.Pacts[name]
 	if p == nil || !f.Complete() {
 		return nil

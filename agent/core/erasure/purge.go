@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/agent/store/wait"
@@ -158,7 +158,7 @@ func (s *scope) add(t *txn.Txn, e *erasure) error {
 			keys[t.Correlation(p.ViewFor(e.key.Type), e.key.Record)] = true
 		}
 	}
-	children, err := inbox.Children(t.Tx, e.key.Pact, e.key.Record)
+	children, err := localfeed.Children(t.Tx, e.key.Pact, e.key.Record)
 	for _, id := range append(children, e.key.Record) {
 		s.records[id] = true
 	}
@@ -188,15 +188,15 @@ func (s *scope) deleteRows(db store.Store, name crdt.Pact) error {
 // pruneLog removes all ops from a pact's log that are no longer current, such as those of erased records.
 func pruneLog(db store.Store, name crdt.Pact) error {
 	err := db.Update(func(tx store.Tx) error {
-		f, err := inbox.GetFeed(tx, name)
+		f, err := localfeed.GetFeed(tx, name)
 		if err != nil {
 			return err
 		}
 		f.Reseed.Next = nil // the pruning moves that position
-		if err := inbox.PutFeed(tx, name, f); err != nil {
+		if err := localfeed.PutFeed(tx, name, f); err != nil {
 			return err
 		}
-		return inbox.StartPruning(tx, name)
+		return localfeed.StartPruning(tx, name)
 	})
 	for more := true; more && err == nil; {
 		err = db.Update(func(tx store.Tx) (err error) {
@@ -230,7 +230,7 @@ func (s *scope) closeHolds(db store.Store) error {
 
 // listDue returns the records and entries that wait for a purge, at most n of each pact.
 func listDue(tx store.Tx, n int) (keys []crdt.Key, err error) {
-	names, err := inbox.Pacts(tx)
+	names, err := localfeed.Pacts(tx)
 	for i := 0; err == nil && i < len(names); i++ {
 		var due []wait.Wait
 		due, err = wait.OfPact(names[i], wait.Purged).First(tx, n)

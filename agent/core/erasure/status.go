@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -37,7 +37,7 @@ func (e *erasure) report() Report {
 
 // ReportOf returns the report of an agent about key's record, or zero if the feed has no valid one.
 func ReportOf(tx store.Tx, cfg *model.Config, key crdt.Key, site crdt.Site, agent crdt.AgentName) (Report, error) {
-	r, err := inbox.Register(tx, key.Sibling(crdt.ErasureReportField(site, agent)))
+	r, err := localfeed.Register(tx, key.Sibling(crdt.ErasureReportField(site, agent)))
 	if err != nil {
 		return Report{}, err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -92,7 +92,7 @@ func (e *erasure) unlink(t *txn.Txn, system string) error {
 	if err != nil {
 		return err
 	}
-	if err := inbox.DeleteShadow(t.Tx, system, id); err != nil {
+	if err := localfeed.DeleteShadow(t.Tx, system, id); err != nil {
 		return err
 	}
 	if err := shadow.Unlink(t.Tx, system, sh); err != nil {
@@ -130,7 +130,7 @@ func (e *erasure) linkKey(t *txn.Txn, system string) crdt.Key {
 	return e.key.Sibling(crdt.LinkField(t.Config.Site, system))
 }
 
-// publishCopies overwrites the link of a system, and with it the checkpoint, by a list from which a rebuilt
+// publishCopies overwrites the link of a system, and with it the shadow digest, by a list from which a rebuilt
 // store learns its copies. Each is [hash of the key, key, creation time, state, time of closing, released].
 // The key is empty unless the copy is open.
 func (e *erasure) publishCopies(t *txn.Txn, system string) error {

@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/agent/store/wait"
@@ -67,9 +67,9 @@ func noteForDisclosure(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 }
 
 // AdvanceDisclosure publishes some of the value keys that are due, and requests another step if more may be. It waits
-// until the feed f was read to its head under the active version, because a stale inbox has values that are no
+// until the feed f was read to its head under the active version, because a stale local feed has values that are no
 // longer current.
-func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
+func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	p := t.Config.Pacts[name]
 	if own, last := t.Config.Keyring.Joins(name); p == nil || last <= own || last > p.Version || len(t.SystemsOf(name)) == 0 {
 		return nil
@@ -147,7 +147,7 @@ func continueScan(t *txn.Txn, p *pact.Pact, old *agentv1.DisclosureScan) error {
 	}
 	scan, scanned := &agentv1.DisclosureScan{Version: p.Version, Done: true}, 0
 	var found []crdt.Key
-	err := inbox.Scan(t.Tx, p.Name, old.Next, func(position []byte, r crdt.Register) error {
+	err := localfeed.Scan(t.Tx, p.Name, old.Next, func(position []byte, r crdt.Register) error {
 		if scanned++; scanned > maxScannedPerStep {
 			scan.Next, scan.Done = position, false
 			return store.ErrStop
@@ -211,7 +211,7 @@ func discloseRecord(t *txn.Txn, key crdt.Key) (done bool, err error) {
 	if sharing == nil {
 		return true, discloseMerge(t, p, key)
 	}
-	entries, err := inbox.Children(t.Tx, p.Name, key.Record)
+	entries, err := localfeed.Children(t.Tx, p.Name, key.Record)
 	if err != nil {
 		return false, err
 	}
@@ -260,7 +260,7 @@ func discloseMerge(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
 // disclose returns the result of [keyring.Keyring.Disclose] for the current op of a register, which may lack its envelope.
 func disclose(t *txn.Txn, op, sharing *crdt.Op) ([]byte, error) {
 	if t.Config.Keyring.PredatesMember(op) && len(op.Value) < op.EnvelopeBytes() {
-		signed, err := inbox.Signed(t.Tx, op.Key)
+		signed, err := localfeed.Signed(t.Tx, op.Key)
 		if err != nil {
 			return nil, err
 		}
@@ -271,7 +271,7 @@ func disclose(t *txn.Txn, op, sharing *crdt.Op) ([]byte, error) {
 
 // discloseValues publishes the keys of the current values of one record or entry.
 func discloseValues(t *txn.Txn, key crdt.Key, sharing *crdt.Op) error {
-	registers, err := inbox.OfRecord(t.Tx, key)
+	registers, err := localfeed.OfRecord(t.Tx, key)
 	if err != nil {
 		return err
 	}

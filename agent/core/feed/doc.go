@@ -3,7 +3,7 @@
 // the lease that lets only one copy of an agent run, and the reseed of a hub that was restored from
 // backup ([NextReseedPart]).
 //
-// That state is in the inbox, the outbox and the agent's identity.
+// That state is in the local feed, the outbox and the agent's identity.
 //
 // Within agent, it may import keys/..., store/..., effect, entries, erasure, event, fields, intents, links, model, pipeline,
 // plan, record, refs, reports, scan, stages, txn and waits.

@@ -20,18 +20,18 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// HandleFeedBatch stores a batch's registers in the inbox, enqueues the affected records, and
+// HandleFeedBatch stores a batch's registers in the local feed, enqueues the affected records, and
 // advances the feed cursor.
 func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
-	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	f, err := localfeed.GetFeed(t.Tx, e.Pact)
 	if err != nil || f.Epoch != e.Cursor.Epoch || f.Reseed.Active {
 		return err // another epoch, or a batch during a reseed
 	}
@@ -68,7 +68,7 @@ func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 	if e.Lineage != nil {
 		f.Lineage = e.Lineage
 	}
-	if err := inbox.PutFeed(t.Tx, e.Pact, f); err != nil {
+	if err := localfeed.PutFeed(t.Tx, e.Pact, f); err != nil {
 		return err
 	}
 	if err := trimOutbox(t, &f, e.Pact); err != nil {
@@ -83,12 +83,12 @@ func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 	if err := AdvanceDisclosure(t, e.Pact, &f); err != nil {
 		return err
 	}
-	return reports.AdvanceHeads(t, e.Pact, &f)
+	return reports.AdvanceAttestations(t, e.Pact, &f)
 }
 
 // receiveRegister stores one register from the feed and enqueues the work that it may cause.
 // caughtUp means that the feed had been read to its head before.
-func receiveRegister(t *txn.Txn, r *crdt.Register, to *inbox.Receiver, caughtUp bool) error {
+func receiveRegister(t *txn.Txn, r *crdt.Register, to *localfeed.Receiver, caughtUp bool) error {
 	key := &r.Op.Key
 	received, err := txn.ReceivedRecord(t, key)
 	if err != nil {
@@ -120,7 +120,7 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, to *inbox.Receiver, caughtUp 
 			return err
 		}
 	}
-	if changed && caughtUp && !key.IsHead() {
+	if changed && caughtUp && !key.IsAttestation() {
 		journalReceived(t, r)
 	}
 	p := t.Config.View(key.Pact, key.Type)
@@ -157,8 +157,8 @@ func complete(t *txn.Txn, r *crdt.Register) *crdt.Register {
 	return r
 }
 
-// putReceived calls [inbox.Receiver.Put].
-func putReceived(t *txn.Txn, to *inbox.Receiver, received inbox.Record, r, old *crdt.Register) (changed bool, err error) {
+// putReceived calls [localfeed.Receiver.Put].
+func putReceived(t *txn.Txn, to *localfeed.Receiver, received localfeed.Record, r, old *crdt.Register) (changed bool, err error) {
 	var position uint64
 	if t.IsOwnAuthor(r.Op.Author) {
 		o, err := t.Outbox(r.Op.Key.Pact)
@@ -177,7 +177,7 @@ func putReceived(t *txn.Txn, to *inbox.Receiver, received inbox.Record, r, old *
 }
 
 // receiveErased is receiveRegister for a tombstone, its reports, and any register of an erased record.
-func receiveErased(t *txn.Txn, received inbox.Record, r *crdt.Register, to *inbox.Receiver) error {
+func receiveErased(t *txn.Txn, received localfeed.Record, r *crdt.Register, to *localfeed.Receiver) error {
 	key, before := r.Op.Key, received.Erased()
 	if p := t.Config.Pacts[key.Pact]; key.Field.IsErasure() && (p == nil || p.CheckFeedOp(&r.Op) != "") {
 		return DropReceivedOp(t, key.Pact, &r.Op, model.CodeOpWithdrawnRight, "the sync does not allow it")
@@ -211,7 +211,7 @@ func isAppliedEcho(t *txn.Txn, r *crdt.Register) (bool, error) {
 	return o.IsApplied(&r.Op)
 }
 
-// saveReplacedOrigin copies the origin of this agent's version old, which the inbox no longer has, to
+// saveReplacedOrigin copies the origin of this agent's version old, which the local feed no longer has, to
 // the shadows that still have that version; see [plan.Registers.WithOrigin].
 func saveReplacedOrigin(t *txn.Txn, old *crdt.Register) error {
 	key := old.Op.Key
@@ -244,7 +244,7 @@ func saveOrigin(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Register) 
 
 // arrival describes how a register came to be processed.
 type arrival struct {
-	changed   bool // it replaced the version in the inbox
+	changed   bool // it replaced the version in the local feed
 	unseen    bool // it is not a pending op of this agent either
 	undeleted bool // see isUndelete
 	applied   bool // see isAppliedEcho
@@ -298,7 +298,7 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 		}
 	}
 	if a.applied && !a.undeleted {
-		if open, err := inbox.ConflictsOf(t.Tx, key); err != nil || len(open) == 0 {
+		if open, err := localfeed.ConflictsOf(t.Tx, key); err != nil || len(open) == 0 {
 			return err // only the policies of conflicts wait for the origin
 		}
 	}
@@ -376,7 +376,7 @@ func receiveUnshared(t *txn.Txn, r *crdt.Register, a arrival) error {
 	return nil
 }
 
-// isUndelete reports whether r marks a record as live that its version old in the inbox has as deleted.
+// isUndelete reports whether r marks a record as live that its version old in the local feed has as deleted.
 func isUndelete(old, r *crdt.Register) bool {
 	return r.Op.Key.Field == crdt.FieldLifecycle && !old.IsZero() && plan.IsValidDelete(old) && !plan.IsDeleted(r)
 }
@@ -384,7 +384,7 @@ func isUndelete(old, r *crdt.Register) bool {
 // receiveChild indexes a child record. Once it is complete, receiveChild enqueues its parent in
 // each system whose copy is missing or outdated.
 func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
-	content, err := inbox.Register(t.Tx, r.Op.Key.Sibling(pact.FieldEntry))
+	content, err := localfeed.Register(t.Tx, r.Op.Key.Sibling(pact.FieldEntry))
 	if err != nil {
 		return err
 	}
@@ -398,13 +398,13 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 		return nil
 	}
 	key := r.Op.Key
-	if err := inbox.AddChild(t.Tx, key.Pact, parent, key.Record); err != nil {
+	if err := localfeed.AddChild(t.Tx, key.Pact, parent, key.Record); err != nil {
 		return err
 	}
 	if erased, err := erasure.Resume(t, plan.RegisterKey(p, parent, "")); err != nil || erased {
 		return err
 	}
-	life, err := inbox.Register(t.Tx, key.Sibling(crdt.FieldLifecycle))
+	life, err := localfeed.Register(t.Tx, key.Sibling(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() {
 		return err
 	}
@@ -521,7 +521,7 @@ func noticeQueued(t *txn.Txn, system string, r *crdt.Register, parent crdt.Recor
 		return nil
 	}
 	key := r.Op.Key
-	f, err := inbox.GetFeed(t.Tx, key.Pact)
+	f, err := localfeed.GetFeed(t.Tx, key.Pact)
 	if err != nil || r.Origin.Epoch != f.Epoch {
 		return err
 	}
@@ -590,10 +590,10 @@ func journalReceived(t *txn.Txn, r *crdt.Register) {
 
 // HandleRereadFeed resets the feed cursor of a pact to the start.
 func HandleRereadFeed(t *txn.Txn, e event.RereadFeed) error {
-	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	f, err := localfeed.GetFeed(t.Tx, e.Pact)
 	if err != nil || f.Epoch == 0 || f.Reseed.Active {
 		return err // the cursor is at the start already
 	}
 	f.Offset, f.CaughtUp = 0, false
-	return inbox.PutFeed(t.Tx, e.Pact, f)
+	return localfeed.PutFeed(t.Tx, e.Pact, f)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -26,7 +26,7 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 	if err := calibrateClock(t, e.HubMillis); err != nil {
 		return err
 	}
-	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	f, err := localfeed.GetFeed(t.Tx, e.Pact)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 	if err := wakeIfKeysAwaited(t, e.Pact); err != nil {
 		return err
 	}
-	if err := inbox.PutFeed(t.Tx, e.Pact, f); err != nil {
+	if err := localfeed.PutFeed(t.Tx, e.Pact, f); err != nil {
 		return err
 	}
 	return acquireLease(t, e.Pact, &f)
@@ -188,7 +188,7 @@ func hubHasUnknownOps(t *txn.Txn, e event.Handshake, handled uint64) (bool, erro
 
 // markStoreStale starts a new generation, which invalidates all shadows. Records in the feed up to
 // head may already have been created locally. The caller stores f.
-func markStoreStale(t *txn.Txn, name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
+func markStoreStale(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, head crdt.Offset) error {
 	t.AddEffect(effect.Notice{Kind: effect.NoticeStaleStore, Pact: name})
 	t.Self.Generation++
 	f.RestoreHead = head
@@ -201,7 +201,7 @@ func markStoreStale(t *txn.Txn, name crdt.Pact, f *inbox.Feed, head crdt.Offset)
 // detectForgottenOps checks a batch, before it is applied, for ops of this agent that the store
 // lacks and the handshake did not reveal. This incarnation may have emitted their counter deltas a
 // second time.
-func detectForgottenOps(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
+func detectForgottenOps(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {
 	found := false
 	for i := range e.Entries {
 		r := &e.Entries[i]
@@ -236,6 +236,6 @@ func isForgottenOp(t *txn.Txn, name crdt.Pact, r *crdt.Register) (bool, error) {
 	if void, err := txn.IsVoid(t, key); err != nil || void {
 		return false, err
 	}
-	stored, err := inbox.Register(t.Tx, key)
+	stored, err := localfeed.Register(t.Tx, key)
 	return r.Compare(&stored) > 0, err
 }

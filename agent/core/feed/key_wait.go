@@ -8,14 +8,14 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Keys reach an agent separately from the feed, so an op may arrive before its key. Such a register
-// is stored like any other, and the feed continues. It is indexed by its key ID (inbox.KeyWait) and
+// is stored like any other, and the feed continues. It is indexed by its key ID (localfeed.KeyWait) and
 // processed when the keyring has that key. Until then, only the work that needs its value waits.
 
 // KeyGrace is how long a key may normally take to arrive. A longer wait is reported.
@@ -30,44 +30,44 @@ func awaitKey(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp bool) error {
 		return nil // see updateDisclosureWait
 	}
 	key := r.Op.Key
-	stored, err := inbox.Register(t.Tx, key)
+	stored, err := localfeed.Register(t.Tx, key)
 	if err != nil {
 		return err
 	}
 	if stored.Compare(r) != 0 {
-		return nil // the inbox has a newer version
+		return nil // the local feed has a newer version
 	}
-	w := inbox.KeyWait{Register: key, KeyID: keyring.KeyID(&r.Op), Kind: inbox.WaitOther, SinceMillis: t.Now}
+	w := localfeed.KeyWait{Register: key, KeyID: keyring.KeyID(&r.Op), Kind: localfeed.WaitOther, SinceMillis: t.Now}
 	switch {
 	case caughtUp:
-		w.Kind = inbox.WaitLive
+		w.Kind = localfeed.WaitLive
 	case key.Type == p.Record && slices.Contains(p.Key, key.Field):
-		w.Kind = inbox.WaitNaturalKey
+		w.Kind = localfeed.WaitNaturalKey
 	case key.Type != p.Record && (key.Field == pact.FieldEntry || key.Field.IsValueKeys()):
-		w.Kind = inbox.WaitEntry
+		w.Kind = localfeed.WaitEntry
 	}
-	return inbox.AddKeyWait(t.Tx, w)
+	return localfeed.AddKeyWait(t.Tx, w)
 }
 
 // endReplacedKeyWait deletes the wait of the stored version that r is about to replace. Work that
 // waited for that version may proceed, so the record is enqueued.
 func endReplacedKeyWait(t *txn.Txn, r *crdt.Register) error {
 	key := r.Op.Key
-	waits, err := inbox.CountKeyWaits(t.Tx, key.Pact)
+	waits, err := localfeed.CountKeyWaits(t.Tx, key.Pact)
 	if err != nil {
 		return err
 	}
 	if waits.All == 0 {
 		return nil
 	}
-	old, err := inbox.Register(t.Tx, key)
+	old, err := localfeed.Register(t.Tx, key)
 	if err != nil {
 		return err
 	}
 	if old.IsZero() || r.Compare(&old) <= 0 {
 		return nil
 	}
-	if err := inbox.DeleteKeyWait(t.Tx, key, keyring.KeyID(&old.Op)); err != nil {
+	if err := localfeed.DeleteKeyWait(t.Tx, key, keyring.KeyID(&old.Op)); err != nil {
 		return err
 	}
 	if !t.LacksKey(&old) {
@@ -88,7 +88,7 @@ func enqueueAfterKeyWait(t *txn.Txn, key crdt.Key) error {
 // wakeIfKeysAwaited requests a call of ProcessArrivedKeys, if any register waits. The keys may have
 // arrived while the agent was stopped or disconnected.
 func wakeIfKeysAwaited(t *txn.Txn, name crdt.Pact) error {
-	waits, err := inbox.CountKeyWaits(t.Tx, name)
+	waits, err := localfeed.CountKeyWaits(t.Tx, name)
 	if waits.All > 0 {
 		t.WakeAt(t.Now)
 	}
@@ -99,7 +99,7 @@ func wakeIfKeysAwaited(t *txn.Txn, name crdt.Pact) error {
 // fit in one step, it requests another.
 func ProcessArrivedKeys(t *txn.Txn) error {
 	for _, name := range lists.SortedKeys(t.Config.Pacts) {
-		f, err := inbox.GetFeed(t.Tx, name)
+		f, err := localfeed.GetFeed(t.Tx, name)
 		if err != nil {
 			return err
 		}
@@ -127,8 +127,8 @@ func ProcessArrivedKeys(t *txn.Txn) error {
 
 // listArrived returns at most maxKeyWaitsPerStep waits for keys that the keyring has or will never get.
 // It looks up the keyring's keys, so made-up key IDs cost nothing.
-func listArrived(t *txn.Txn, name crdt.Pact) (arrived []inbox.KeyWait, err error) {
-	waits, err := inbox.CountKeyWaits(t.Tx, name)
+func listArrived(t *txn.Txn, name crdt.Pact) (arrived []localfeed.KeyWait, err error) {
+	waits, err := localfeed.CountKeyWaits(t.Tx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +136,7 @@ func listArrived(t *txn.Txn, name crdt.Pact) (arrived []inbox.KeyWait, err error
 		return nil, nil
 	}
 	for _, id := range append(t.Config.Keyring.KeyIDs(name), t.Config.Keyring.WithheldKeyIDs(name)...) {
-		more, err := inbox.ListKeyWaits(t.Tx, name, id, maxKeyWaitsPerStep-len(arrived))
+		more, err := localfeed.ListKeyWaits(t.Tx, name, id, maxKeyWaitsPerStep-len(arrived))
 		if err != nil {
 			return nil, err
 		}
@@ -145,16 +145,16 @@ func listArrived(t *txn.Txn, name crdt.Pact) (arrived []inbox.KeyWait, err error
 	return arrived, nil
 }
 
-func processKeyWait(t *txn.Txn, p *pact.Pact, w inbox.KeyWait) error {
+func processKeyWait(t *txn.Txn, p *pact.Pact, w localfeed.KeyWait) error {
 	key := w.Register
-	if err := inbox.DeleteKeyWait(t.Tx, key, w.KeyID); err != nil {
+	if err := localfeed.DeleteKeyWait(t.Tx, key, w.KeyID); err != nil {
 		return err
 	}
-	r, err := inbox.Register(t.Tx, key)
+	r, err := localfeed.Register(t.Tx, key)
 	if err != nil {
 		return err
 	}
-	if err := processForLaterMembers(t, p, &r, w.Kind == inbox.WaitLive); err != nil {
+	if err := processForLaterMembers(t, p, &r, w.Kind == localfeed.WaitLive); err != nil {
 		return err
 	}
 	if t.LacksKey(&r) {
@@ -187,7 +187,7 @@ func AwaitsKeys(t *txn.Txn, name crdt.Pact) (bool, error) {
 	if !t.Config.Keyring.HasCurrentKeys(name) {
 		return true, nil
 	}
-	waits, err := inbox.CountKeyWaits(t.Tx, name)
+	waits, err := localfeed.CountKeyWaits(t.Tx, name)
 	if err != nil {
 		return false, err
 	}

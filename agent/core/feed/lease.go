@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -31,7 +31,7 @@ func leaseKey(t *txn.Txn, name crdt.Pact) crdt.Key {
 
 // acquireLease emits the lease of a pact once the feed has caught up, unless this copy already
 // holds it.
-func acquireLease(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
+func acquireLease(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	systems := t.SystemsOf(name)
 	if !f.CaughtUp || f.Reseed.Active || t.Self.Superseded != 0 || t.Self.LeaseRefused == t.Self.Incarnation || t.Config.Pacts[name] == nil || len(systems) == 0 {
 		return nil
@@ -125,7 +125,7 @@ type AnnouncedPause struct {
 
 // AnnouncedPauses returns the unexpired pauses in the feed of a pact.
 func AnnouncedPauses(tx store.Tx, keys *keyring.Keyring, p *pact.Pact, nowMillis int64) (out []AnnouncedPause, err error) {
-	leases, err := inbox.OfRecord(tx, plan.RegisterKey(p, crdt.LeaseRecord(), ""))
+	leases, err := localfeed.OfRecord(tx, plan.RegisterKey(p, crdt.LeaseRecord(), ""))
 	for i := range leases {
 		op := &leases[i].Op
 		bySystem, unreadable := keys.Open(op)

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
 )
@@ -17,11 +17,11 @@ import (
 // fields. That lasts until the feed is read from the start again.
 
 // receiveWithinLimit stores the registers of a batch, except those beyond their site's limit.
-func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
+func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {
 	if len(e.Entries) == 0 {
 		return nil
 	}
-	to, err := inbox.NewReceiver(t.Tx, e.Pact)
+	to, err := localfeed.NewReceiver(t.Tx, e.Pact)
 	if err != nil {
 		return err
 	}
@@ -71,12 +71,12 @@ func memberLimit(t *txn.Txn, name crdt.Pact) int64 {
 }
 
 // fitsLimit reports whether r may be stored. site is the usage of its author's site.
-func fitsLimit(t *txn.Txn, r *crdt.Register, site *inbox.SiteUsage, limit int64) (bool, error) {
+func fitsLimit(t *txn.Txn, r *crdt.Register, site *localfeed.SiteUsage, limit int64) (bool, error) {
 	key, size := r.Op.Key, quota.Size(&r.Op)
 	if site.Site == t.Config.Site || site.DroppingAt == 0 && site.Bytes+size <= limit {
 		return true, nil
 	}
-	old, err := inbox.Register(t.Tx, key)
+	old, err := localfeed.Register(t.Tx, key)
 	if err != nil {
 		return false, err
 	}
@@ -95,7 +95,7 @@ func fitsLimit(t *txn.Txn, r *crdt.Register, site *inbox.SiteUsage, limit int64)
 }
 
 // stopDropping lets the ops of all sites be stored again, and closes the holds about dropped ones.
-func stopDropping(t *txn.Txn, name crdt.Pact, usage *inbox.Usage) error {
+func stopDropping(t *txn.Txn, name crdt.Pact, usage *localfeed.Usage) error {
 	for i := range usage.Sites {
 		site := &usage.Sites[i]
 		if site.DroppingAt == 0 {
@@ -113,8 +113,8 @@ func stopDropping(t *txn.Txn, name crdt.Pact, usage *inbox.Usage) error {
 
 // RereadIfLimitRaised moves f to the start of the feed if the agent has dropped ops under a lower
 // limit than the current one.
-func RereadIfLimitRaised(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
-	usage, err := inbox.GetUsage(t.Tx, name)
+func RereadIfLimitRaised(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
+	usage, err := localfeed.GetUsage(t.Tx, name)
 	for _, site := range usage.Sites {
 		if site.DroppingAt != 0 && site.DroppingAt < memberLimit(t, name) {
 			f.Offset, f.CaughtUp = 0, false

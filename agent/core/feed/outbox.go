@@ -15,8 +15,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -39,7 +39,7 @@ func calibrateClock(t *txn.Txn, hubMillis int64) error {
 
 // HandleAcked applies the hub's results for published ops.
 func HandleAcked(t *txn.Txn, e event.Acked) error {
-	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	f, err := localfeed.GetFeed(t.Tx, e.Pact)
 	if err != nil || f.Epoch != e.Epoch {
 		return err
 	}
@@ -86,9 +86,9 @@ func handleAppliedOp(t *txn.Txn, o *outbox.Outbox, e *outbox.Entry, offset crdt.
 }
 
 // trimOutbox removes the acknowledged ops that the feed has covered. Until the feed is caught up, it
-// stops at an op that is not in the inbox: the version that replaced it may still lie ahead, and losing
+// stops at an op that is not in the local feed: the version that replaced it may still lie ahead, and losing
 // the hub would lose both.
-func trimOutbox(t *txn.Txn, f *inbox.Feed, name crdt.Pact) error {
+func trimOutbox(t *txn.Txn, f *localfeed.Feed, name crdt.Pact) error {
 	complete := f.Offset >= max(f.Head, f.MaxHead)
 	more, err := txn.TrimOutbox(t, name, f.Offset, func(e *outbox.Entry) (bool, error) {
 		stored, err := txn.ReceivedRecord(t, &e.Op.Key)
@@ -120,10 +120,10 @@ func trimOutbox(t *txn.Txn, f *inbox.Feed, name crdt.Pact) error {
 }
 
 // HandleWoken continues the trimming of outboxes that did not fit in earlier steps, prunes the logs, and emits the
-// value keys and heads that are due.
+// value keys and attestations that are due.
 func HandleWoken(t *txn.Txn) error {
 	for _, name := range lists.SortedKeys(t.Config.Pacts) {
-		f, err := inbox.GetFeed(t.Tx, name)
+		f, err := localfeed.GetFeed(t.Tx, name)
 		if err == nil && f.CaughtUp {
 			err = trimOutbox(t, &f, name)
 		}
@@ -159,8 +159,8 @@ func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64)
 	if reason == superseded && e.Op.Author == t.Author() {
 		return markSuperseded(t, t.Self.Incarnation+1)
 	}
-	if key.IsHead() {
-		return dropRefusedHead(t, e, reason, hubMillis)
+	if key.IsAttestation() {
+		return dropRefusedAttestation(t, e, reason, hubMillis)
 	}
 	if key.Record == crdt.LeaseRecord() {
 		return dropRefusedLease(t, e, reason)
@@ -253,9 +253,9 @@ func captureAgain(t *txn.Txn, system string, sh *shadow.Record, field crdt.Field
 	return waits.RetryLater(t, system, model.KeyItem(sh.Key), 0, time.Minute, "the hub has refused an edit for now")
 }
 
-// dropRefusedHead drops a head that the hub refused. If only its stamp or ID was at fault, another
-// head follows. Otherwise the next one waits for a change of the pact's state.
-func dropRefusedHead(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) error {
+// dropRefusedAttestation drops an attestation that the hub refused. If only its stamp or ID was at fault, another
+// attestation follows. Otherwise the next one waits for a change of the pact's state.
+func dropRefusedAttestation(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) error {
 	if err := dropFromOutbox(t, e); err != nil {
 		return err
 	}
@@ -321,7 +321,7 @@ func baseStampBound(t *txn.Txn, e *outbox.Entry) (crdt.Stamp, error) {
 		return own.Op.Stamp, err
 	}
 	// The base's stamp is not stored. It is below the op's, and not above its successor's.
-	received, err := inbox.Register(t.Tx, e.Op.Key)
+	received, err := localfeed.Register(t.Tx, e.Op.Key)
 	return min(received.Op.Stamp, e.Op.Stamp-1), err
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -31,7 +31,7 @@ type ReseedPart struct {
 // ReseedOpen reports whether a pact is being reseeded. Meanwhile the agent neither publishes nor
 // reads the feed.
 func ReseedOpen(tx store.Tx, name crdt.Pact) (bool, error) {
-	f, err := inbox.GetFeed(tx, name)
+	f, err := localfeed.GetFeed(tx, name)
 	return f.Reseed.Active, err
 }
 
@@ -45,23 +45,23 @@ type ReseedStatus struct {
 // ReseedStatusOf returns the progress of a pact's reseed. While the reseed is open, it scans all
 // remaining registers.
 func ReseedStatusOf(tx store.Tx, name crdt.Pact) (out ReseedStatus, err error) {
-	f, err := inbox.GetFeed(tx, name)
+	f, err := localfeed.GetFeed(tx, name)
 	if err != nil {
 		return out, err
 	}
 	out = ReseedStatus{Open: f.Reseed.Active, Accepted: f.Reseed.Accepted, Refused: f.Reseed.Refused}
 	if out.Open {
-		out.Remaining, err = inbox.Count(tx, name, f.Reseed.Next)
+		out.Remaining, err = localfeed.Count(tx, name, f.Reseed.Next)
 	}
 	return out, err
 }
 
 // NextReseedPart returns the next part of an open reseed: at most maxRegisters registers and
 // maxBytes as measured by size, but at least one register if any is left. Registers that the hub is
-// known to have are skipped. The new epoch's feed is not read during a reseed, so the inbox is as
+// known to have are skipped. The new epoch's feed is not read during a reseed, so the local feed is as
 // it was at the handshake.
 func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, size func(*crdt.Op) int) (part ReseedPart, open bool, err error) {
-	f, err := inbox.GetFeed(tx, name)
+	f, err := localfeed.GetFeed(tx, name)
 	if err != nil || !f.Reseed.Active {
 		return part, false, err
 	}
@@ -70,7 +70,7 @@ func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, siz
 	}
 	part.Next, part.End = f.Reseed.Next, true
 	at, total := crdt.Position{Epoch: f.Epoch, Offset: f.Reseed.Head}, 0
-	err = inbox.ScanSigned(tx, name, f.Reseed.Next, func(key []byte, r crdt.Register) error {
+	err = localfeed.ScanSigned(tx, name, f.Reseed.Next, func(key []byte, r crdt.Register) error {
 		if r.Origin.IsZero() || f.Lineage.Covers(at, r.Origin) {
 			return nil
 		}
@@ -94,22 +94,22 @@ func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, siz
 
 // feedForNewEpoch returns the feed state for a new epoch. It opens a reseed if an older epoch was
 // read.
-func feedForNewEpoch(f *inbox.Feed, e *event.Handshake) inbox.Feed {
+func feedForNewEpoch(f *localfeed.Feed, e *event.Handshake) localfeed.Feed {
 	covered := f.PastEpochs
 	if f.CompleteThrough > 0 {
 		covered = append(covered, crdt.Position{Epoch: f.Epoch, Offset: f.CompleteThrough})
 	}
-	return inbox.Feed{
-		Epoch: e.Epoch, HandledIncarnation: f.HandledIncarnation, RestartMillis: f.RestartMillis, PastEpochs: covered[max(0, len(covered)-inbox.PastEpochsMax):],
+	return localfeed.Feed{
+		Epoch: e.Epoch, HandledIncarnation: f.HandledIncarnation, RestartMillis: f.RestartMillis, PastEpochs: covered[max(0, len(covered)-localfeed.PastEpochsMax):],
 		RestoreHead: min(f.RestoreHead, 1), // still applies to records of older epochs
-		Reseed:      inbox.Reseed{Active: f.Epoch != 0, Head: e.Head, PrevLineage: f.Lineage},
-		Keys:        inbox.KeyCutoff{ClosedVersion: f.Keys.ClosedVersion},
+		Reseed:      localfeed.Reseed{Active: f.Epoch != 0, Head: e.Head, PrevLineage: f.Lineage},
+		Keys:        localfeed.KeyCutoff{ClosedVersion: f.Keys.ClosedVersion},
 	}
 }
 
 // HandleReseedAcked records the hub's acknowledgment of a reseed part.
 func HandleReseedAcked(t *txn.Txn, e event.ReseedAcked) error {
-	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	f, err := localfeed.GetFeed(t.Tx, e.Pact)
 	if err != nil || f.Epoch != e.Epoch || !f.Reseed.Active || bytes.Compare(e.Next, f.Reseed.Next) < 0 {
 		return err // from another epoch, or a duplicate
 	}
@@ -117,8 +117,8 @@ func HandleReseedAcked(t *txn.Txn, e event.ReseedAcked) error {
 	f.Reseed.Refused += uint64(max(e.Refused, 0))
 	f.Reseed.Next = e.Next
 	if e.Done {
-		f.Reseed = inbox.Reseed{Accepted: f.Reseed.Accepted, Refused: f.Reseed.Refused}
+		f.Reseed = localfeed.Reseed{Accepted: f.Reseed.Accepted, Refused: f.Reseed.Refused}
 		t.RequestPublish(e.Pact, true)
 	}
-	return inbox.PutFeed(t.Tx, e.Pact, f)
+	return localfeed.PutFeed(t.Tx, e.Pact, f)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -24,7 +24,7 @@ import (
 const reseedGrace = 7 * 24 * time.Hour
 
 // advanceKeyCutoff records that the feed has been read to its head. The caller stores f.
-func advanceKeyCutoff(t *txn.Txn, name crdt.Pact, f *inbox.Feed) {
+func advanceKeyCutoff(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) {
 	p, c := t.Config.Pacts[name], &f.Keys
 	if p == nil {
 		return
@@ -39,7 +39,7 @@ func advanceKeyCutoff(t *txn.Txn, name crdt.Pact, f *inbox.Feed) {
 
 // dropRetired reports the new ops in a batch that rely on a removed key or a withdrawn right, and returns
 // the other entries.
-func dropRetired(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) ([]crdt.Register, error) {
+func dropRetired(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) ([]crdt.Register, error) {
 	kept, copied := e.Entries, false
 	for i := range e.Entries {
 		r := &e.Entries[i]
@@ -63,9 +63,9 @@ func dropRetired(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) ([]crdt.Register
 	return kept, nil
 }
 
-// checkLateOp returns the code and the reason of a report if r would change the inbox although such
+// checkLateOp returns the code and the reason of a report if r would change the local feed although such
 // ops can no longer be added. Conflict records pass, because an earlier op can lose at any later time.
-func checkLateOp(t *txn.Txn, r *crdt.Register, f *inbox.Feed) (code, reason string, err error) {
+func checkLateOp(t *txn.Txn, r *crdt.Register, f *localfeed.Feed) (code, reason string, err error) {
 	cutoff := f.Keys.ClosedVersion
 	if r.Origin.Epoch == f.Epoch || r.Origin.IsZero() {
 		cutoff = max(cutoff, f.Keys.CaughtUpVersion)
@@ -85,7 +85,7 @@ func checkLateOp(t *txn.Txn, r *crdt.Register, f *inbox.Feed) (code, reason stri
 	default:
 		return "", "", nil
 	}
-	stored, err := inbox.Register(t.Tx, r.Op.Key)
+	stored, err := localfeed.Register(t.Tx, r.Op.Key)
 	if err != nil {
 		return "", "", err
 	}

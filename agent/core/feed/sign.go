@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -48,7 +48,7 @@ func prepareEcho(t *txn.Txn, entries []*outbox.Entry) (bool, error) {
 		key := e.Op.Key
 		p := t.Config.View(key.Pact, key.Type)
 		if i == 0 || key.Record != entries[i-1].Op.Key.Record {
-			if open, err := inbox.ConflictsOf(t.Tx, key); err != nil || len(open) > 0 {
+			if open, err := localfeed.ConflictsOf(t.Tx, key); err != nil || len(open) > 0 {
 				return false, err
 			}
 			if _, merged, err := t.MergeTargetOf(p, key.Record); err != nil || merged {
@@ -71,13 +71,13 @@ func prepareEcho(t *txn.Txn, entries []*outbox.Entry) (bool, error) {
 }
 
 // isQuietLink reports whether op, which this agent has just emitted, is a link whose echo causes no work.
-// Each change in a system without a position has one, for its checkpoint.
+// Each change in a system without a position has one, for its shadow digest.
 func isQuietLink(t *txn.Txn, op *crdt.Op) bool {
-	return op.Key.Field.IsPrivate() && (model.IsCheckpointOp(op) || !model.IsNullLink(t.Config.Keyring, &crdt.Register{Op: *op}))
+	return op.Key.Field.IsPrivate() && (model.IsShadowDigestOp(op) || !model.IsNullLink(t.Config.Keyring, &crdt.Register{Op: *op}))
 }
 
 // receiveEcho stores the leading registers at once if they are a batch that prepareEcho has accepted, and returns their number.
-func receiveEcho(t *txn.Txn, to *inbox.Receiver, registers []crdt.Register) (int, error) {
+func receiveEcho(t *txn.Txn, to *localfeed.Receiver, registers []crdt.Register) (int, error) {
 	op := &registers[0].Op
 	if op.Author != t.Author() {
 		return 0, nil
@@ -86,7 +86,7 @@ func receiveEcho(t *txn.Txn, to *inbox.Receiver, registers []crdt.Register) (int
 	if _, last := t.Config.Keyring.Joins(name); last > 1 || t.Config.Pacts[name] == nil {
 		return 0, nil // see processForLaterMembers
 	}
-	if waits, err := inbox.CountKeyWaits(t.Tx, name); err != nil || waits.All > 0 {
+	if waits, err := localfeed.CountKeyWaits(t.Tx, name); err != nil || waits.All > 0 {
 		return 0, err
 	}
 	o, err := t.Outbox(name)

@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// A site that has joined later stores all registers, so its heads agree with those of the others, but it
+// A site that has joined later stores all registers, so its attestations agree with those of the others, but it
 // can open the earlier ones only with the value keys that package feed sends. Those come for the
 // records that are still shared, so only such a record has a wait.
 
@@ -41,7 +41,7 @@ func processForLaterMembers(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp
 // processDisclosed processes the registers of key's record that only its value keys open.
 func processDisclosed(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
 	txn.ForgetValueKeys(t)
-	registers, err := inbox.OfRecord(t.Tx, key)
+	registers, err := localfeed.OfRecord(t.Tx, key)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func processDisclosed(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
 // updateDisclosureWait begins or ends the wait of the record whose register r has arrived.
 func updateDisclosureWait(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp bool) error {
 	key := r.Op.Key.Sibling(crdt.FieldLifecycle)
-	waits, err := inbox.AwaitsDisclosure(t.Tx, key)
+	waits, err := localfeed.AwaitsDisclosure(t.Tx, key)
 	if err != nil {
 		return err
 	}
@@ -78,16 +78,16 @@ func updateDisclosureWait(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp b
 		return err
 	}
 	if !lacks {
-		return inbox.DeleteKeyWait(t.Tx, key, inbox.DisclosureKeyID)
+		return localfeed.DeleteKeyWait(t.Tx, key, localfeed.DisclosureKeyID)
 	}
-	w := inbox.KeyWait{Register: key, KeyID: inbox.DisclosureKeyID, Kind: inbox.WaitOther, SinceMillis: t.Now}
+	w := localfeed.KeyWait{Register: key, KeyID: localfeed.DisclosureKeyID, Kind: localfeed.WaitOther, SinceMillis: t.Now}
 	switch {
 	case caughtUp:
-		w.Kind = inbox.WaitLive
+		w.Kind = localfeed.WaitLive
 	case len(p.Key) > 0:
-		w.Kind = inbox.WaitNaturalKey
+		w.Kind = localfeed.WaitNaturalKey
 	}
-	return inbox.AddKeyWait(t.Tx, w)
+	return localfeed.AddKeyWait(t.Tx, w)
 }
 
 // lacksValueKeys reports whether key's record is still shared, and has a value whose key is not disclosed yet.
@@ -99,7 +99,7 @@ func lacksValueKeys(t *txn.Txn, p *pact.Pact, key crdt.Key) (bool, error) {
 	if sharing == nil {
 		return false, nil
 	}
-	registers, err := inbox.OfRecord(t.Tx, key)
+	registers, err := localfeed.OfRecord(t.Tx, key)
 	return slices.ContainsFunc(registers, func(r crdt.Register) bool {
 		return t.AffectsSync(r.Op.Key.Field) && t.Config.Keyring.IsWithheld(&r.Op) && t.LacksKey(&r)
 	}), err

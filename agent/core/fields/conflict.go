@@ -4,7 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -26,7 +26,7 @@ type Conflict struct {
 // ShownOp returns the delete of a deleted record, and otherwise the field's current version. An edit that loses to a
 // delete stays in its register, and would be shown as both values.
 func (c *Conflict) ShownOp(tx store.Tx) (*crdt.Op, error) {
-	life, err := inbox.Register(tx, c.Loser.Key.Sibling(crdt.FieldLifecycle))
+	life, err := localfeed.Register(tx, c.Loser.Key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (c *Conflict) ShownOp(tx store.Tx) (*crdt.Op, error) {
 // ConflictsOf returns the open and resolved conflicts of one field, or of the whole record if key
 // has no field.
 func ConflictsOf(tx store.Tx, key crdt.Key) ([]Conflict, error) {
-	all, err := inbox.OfRecord(tx, key)
+	all, err := localfeed.OfRecord(tx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -69,10 +69,10 @@ func DecodeConflict(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err err
 	if key.Record == crdt.LeaseRecord() { // between two copies of an agent
 		return c, false, nil
 	}
-	if c.Current, err = inbox.Register(tx, key); err != nil {
+	if c.Current, err = localfeed.Register(tx, key); err != nil {
 		return c, false, err
 	}
-	listed, err := inbox.ListsConflict(tx, r.Op.Key)
+	listed, err := localfeed.ListsConflict(tx, r.Op.Key)
 	if err != nil {
 		return c, false, err
 	}

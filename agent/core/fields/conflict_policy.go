@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -22,7 +22,7 @@ func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
 		return nil
 	}
 	if joined, _ := t.Config.Keyring.Joins(p.Name); t.Config.Keyring.IsWithheld(&c.Loser) || c.Loser.PactVersion < joined {
-		return inbox.HideConflict(t.Tx, r.Op.Key) // it concerns the earlier members
+		return localfeed.HideConflict(t.Tx, r.Op.Key) // it concerns the earlier members
 	}
 	if r.Op.Key.Type != p.Record || !t.IsOwnAuthor(c.Loser.Author) {
 		return nil
@@ -38,7 +38,7 @@ func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
 // EnqueueIfConflicted enqueues a read of a record that has open conflicts. Call it when a version's
 // origin becomes known, because plan.ResolveConflicts waits for that.
 func EnqueueIfConflicted(t *txn.Txn, system string, sh *shadow.Record, key crdt.Key) error {
-	open, err := inbox.ConflictsOf(t.Tx, key)
+	open, err := localfeed.ConflictsOf(t.Tx, key)
 	if err != nil || len(open) == 0 {
 		return err
 	}
@@ -69,7 +69,7 @@ func WakeAwaitingRecord(t *txn.Txn, e *outbox.Entry) error {
 
 // LoadLost returns [plan.State.Lost] for key's record.
 func LoadLost(t *txn.Txn, p *pact.Pact, key crdt.Key) (lost []plan.Conflict, err error) {
-	open, err := inbox.ConflictsOf(t.Tx, key)
+	open, err := localfeed.ConflictsOf(t.Tx, key)
 	if err != nil {
 		return nil, err
 	}

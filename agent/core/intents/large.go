@@ -5,7 +5,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -30,7 +30,7 @@ func addLargeValues(t *txn.Txn, in *plan.Intent, e *effect.Write) error {
 	if in.Kind != connectors.WriteDelete || !in.AppliesDelete() {
 		return nil
 	}
-	sh, linked, err := inbox.Shadow(t.Tx, e.System, in.Record)
+	sh, linked, err := localfeed.Shadow(t.Tx, e.System, in.Record)
 	if !linked {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -114,7 +114,7 @@ func ListNotifiers(tx store.Tx, cfg *model.Config, name crdt.Pact) (found []Noti
 			found = append(found, n)
 		}
 	}
-	leases, err := inbox.OfRecord(tx, plan.RegisterKey(p, crdt.LeaseRecord(), ""))
+	leases, err := localfeed.OfRecord(tx, plan.RegisterKey(p, crdt.LeaseRecord(), ""))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,7 +1,7 @@
 // Package lifecycle has the rules for the beginning and the end of a local record: its create, its deletion, and its leaving
 // the scope.
 //
-// Within agent, it may import store/inbox, store/journal, store/shadow, effect, entries, model and plan.
+// Within agent, it may import store/localfeed, store/journal, store/shadow, effect, entries, model and plan.
 //
 // # Creates
 //

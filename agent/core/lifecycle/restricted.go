@@ -9,7 +9,7 @@ import (
 
 // A restricted record (connectors.Record.Restricted) is not synced unless the binding
 // opts in. A linked one is paused in both directions: its shadow stays as it was, and
-// the partners' ops wait in the inbox. When the restriction is lifted, the edits of both
+// the partners' ops wait in the local feed. When the restriction is lifted, the edits of both
 // sides merge as they do after an outage. The partners learn only that they must create no further copy.
 
 // HoldRestrictedUnlinked opens a quiet hold that explains why a record in scope is not shared.

@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -64,7 +64,7 @@ func OpenAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 	if p == nil {
 		return nil
 	}
-	reports, err := inbox.FieldsOf(t.Tx, plan.RegisterKey(p, id, ""), IsAbsence)
+	reports, err := localfeed.FieldsOf(t.Tx, plan.RegisterKey(p, id, ""), IsAbsence)
 	if err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func isSynced(sh *shadow.Record) bool { return sh != nil && sh.State() == shadow
 // AbsentSince returns the time of the last report if the members' systems all report that they lack key's
 // record, other than by a merge. Otherwise it returns 0.
 func AbsentSince(t *txn.Txn, key crdt.Key) (millis int64, err error) {
-	all, err := inbox.LinksOf(t.Tx, key)
+	all, err := localfeed.LinksOf(t.Tx, key)
 	if err != nil {
 		return 0, err
 	}
@@ -202,7 +202,7 @@ func ReceiveRenewal(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Regist
 			return err
 		}
 	}
-	children, err := inbox.Children(t.Tx, key.Pact, sh.ID)
+	children, err := localfeed.Children(t.Tx, key.Pact, sh.ID)
 	if err != nil {
 		return err
 	}
@@ -227,7 +227,7 @@ func isReturnOfOriginal(t *txn.Txn, r *crdt.Register) (bool, error) {
 func HasEndedElsewhere(t *txn.Txn, system string, id crdt.RecordID) (ended bool, err error) {
 	p := t.PactOf(system)
 	key := plan.RegisterKey(p, id, "")
-	all, err := inbox.LinksOf(t.Tx, key)
+	all, err := localfeed.LinksOf(t.Tx, key)
 	if err != nil {
 		return false, err
 	}

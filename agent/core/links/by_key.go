@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -121,7 +121,7 @@ func firstIDs(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) (ids []crdt.Recor
 	if !p.PrimaryKey {
 		return []crdt.RecordID{natural}, nil
 	}
-	_, err = inbox.FieldsOf(t.Tx, plan.RegisterKey(p, crdt.LeaseRecord(), ""), func(f crdt.Field) bool {
+	_, err = localfeed.FieldsOf(t.Tx, plan.RegisterKey(p, crdt.LeaseRecord(), ""), func(f crdt.Field) bool {
 		if site, system, ok := f.LoadOf(); ok {
 			ids = append(ids, rowID(t, p, natural, site, system, 0))
 		}
@@ -147,7 +147,7 @@ func isImplied(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	others, err := inbox.ByNaturalKey(t.Tx, p.Name, natural)
+	others, err := localfeed.ByNaturalKey(t.Tx, p.Name, natural)
 	return !slices.ContainsFunc(others, func(id crdt.RecordID) bool { return id != sh.ID }), err
 }
 
@@ -179,7 +179,7 @@ func FormerRecord(t *txn.Txn, rc *plan.Context) (none crdt.RecordID, certain boo
 		return none, false, err
 	}
 	for _, id := range ids {
-		handled, err := inbox.FieldsOf(t.Tx, plan.RegisterKey(rc.Pact, id, ""), func(f crdt.Field) bool {
+		handled, err := localfeed.FieldsOf(t.Tx, plan.RegisterKey(rc.Pact, id, ""), func(f crdt.Field) bool {
 			return f == crdt.LinkField(t.Config.Site, rc.System) || f == crdt.ErasureReportField(t.Config.Site, t.Config.Agent)
 		})
 		if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -66,7 +66,7 @@ func ownAnnouncement(t *txn.Txn, system string) (announcement, error) {
 // earlier returns the announcements of other systems that go before own, which may be zero.
 func earlier(t *txn.Txn, system string, own *announcement) (all []announcement, err error) {
 	key := loadKey(t, system)
-	names, err := inbox.FieldsOf(t.Tx, key, func(f crdt.Field) bool {
+	names, err := localfeed.FieldsOf(t.Tx, key, func(f crdt.Field) bool {
 		site, other, ok := f.LoadOf()
 		isPeer := site == t.Config.Site && slices.Contains(t.Config.Systems[system].Peers, other) // it has no copies of this system's records
 		return ok && f != key.Field && !isPeer
@@ -182,7 +182,7 @@ func advanceTable(t *txn.Txn, system string, st *state) error {
 	if finished, err := finishIfShared(t, system); err != nil || finished || phaseOf(st) == model.PhaseFirst {
 		return err
 	}
-	feed, err := inbox.GetFeed(t.Tx, t.PactOf(system).Name)
+	feed, err := localfeed.GetFeed(t.Tx, t.PactOf(system).Name)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -307,7 +307,7 @@ func sharedDigest(t *txn.Txn, rc *plan.Context, life *crdt.Register, linkBy []st
 	if len(linkBy) > 0 {
 		return t.NaturalID(rc.Pact, values), true, nil
 	}
-	names, err := inbox.FieldsOf(t.Tx, life.Op.Key, func(f crdt.Field) bool {
+	names, err := localfeed.FieldsOf(t.Tx, life.Op.Key, func(f crdt.Field) bool {
 		site, _, ok := f.NumberOf()
 		return ok && site == life.Op.Author.Site
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
@@ -191,7 +191,7 @@ func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey)
 		if life.Author.Site != site || site == t.Config.Site {
 			continue
 		}
-		linked, err := inbox.FieldsOf(t.Tx, plan.RegisterKey(p, owner, ""), func(f crdt.Field) bool {
+		linked, err := localfeed.FieldsOf(t.Tx, plan.RegisterKey(p, owner, ""), func(f crdt.Field) bool {
 			by, _, ok := f.LinkOf()
 			return ok && by == site
 		})

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -38,7 +38,7 @@ func IndexIdentifiers(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) 
 		return err
 	}
 	for _, identifier := range identifiers {
-		if err := inbox.IndexNaturalKey(t.Tx, p.Name, identifier, id); err != nil {
+		if err := localfeed.IndexNaturalKey(t.Tx, p.Name, identifier, id); err != nil {
 			return err
 		}
 	}
@@ -56,7 +56,7 @@ func findSameRecords(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (same []*sh
 		}
 		seen := []crdt.RecordID{id}
 		for _, identifier := range identifiers {
-			known, err := inbox.ByNaturalKey(t.Tx, rc.Pact.Name, identifier)
+			known, err := localfeed.ByNaturalKey(t.Tx, rc.Pact.Name, identifier)
 			if err != nil {
 				return nil, "", err
 			}
@@ -95,7 +95,7 @@ func localRecordIfSame(t *txn.Txn, rc *plan.Context, id, other crdt.RecordID, f 
 		if _, merged, err := t.MergeTargetOf(rc.Pact, one); err != nil || merged {
 			return nil, err
 		}
-		linked, err := inbox.FieldsOf(t.Tx, plan.RegisterKey(rc.Pact, one, ""), func(f crdt.Field) bool {
+		linked, err := localfeed.FieldsOf(t.Tx, plan.RegisterKey(rc.Pact, one, ""), func(f crdt.Field) bool {
 			_, _, isLink := f.LinkOf()
 			return isLink
 		})

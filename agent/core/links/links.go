@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -77,7 +77,7 @@ func emitNoKey(t *txn.Txn, system string, id crdt.RecordID) error {
 	return EmitLinkValue(t, system, id, model.Link{}.Value())
 }
 
-// EmitLinkValue sets the link register of a record, unless only the checkpoint would change or
+// EmitLinkValue sets the link register of a record, unless only the shadow digest would change or
 // another agent has written it. See package model for the values.
 func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value) error {
 	key := registerKey(t, system, id)
@@ -167,7 +167,7 @@ func unlinkRecord(t *txn.Txn, system string, sh *shadow.Record) error {
 
 // cleanUpAfterUnlink drops the shadow, suspended intent and holds of a deleted link.
 func cleanUpAfterUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
-	if err := inbox.DeleteShadow(t.Tx, system, sh.ID); err != nil {
+	if err := localfeed.DeleteShadow(t.Tx, system, sh.ID); err != nil {
 		return err
 	}
 	if err := intents.DropSuspended(t, system, sh.ID); err != nil {

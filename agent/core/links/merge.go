@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -116,7 +116,7 @@ func mergedByThisAgent(t *txn.Txn, p *pact.Pact, source crdt.RecordID) (bool, er
 // only after the feed has caught up: earlier copies come after the merge in the feed, and must not
 // be repeated.
 func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, byOperator bool) (copied bool, err error) {
-	feed, err := inbox.GetFeed(t.Tx, p.Name)
+	feed, err := localfeed.GetFeed(t.Tx, p.Name)
 	if err != nil {
 		return false, err
 	}

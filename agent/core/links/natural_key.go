@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -65,12 +65,12 @@ func IndexNaturalKey(t *txn.Txn, p *pact.Pact, key crdt.Key, load func(crdt.Key)
 	if err != nil || !ok || natural == key.Record && !p.PrimaryKey {
 		return err
 	}
-	return inbox.IndexNaturalKey(t.Tx, p.Name, natural, key.Record)
+	return localfeed.IndexNaturalKey(t.Tx, p.Name, natural, key.Record)
 }
 
 // ReindexIfKeyChanged restarts a pact's feed and its systems' listings if the fields of a natural
 // key changed, so that every record is indexed again. The caller stores f.
-func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *inbox.Feed) error {
+func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *localfeed.Feed) error {
 	fields := slices.Clone(p.Key)
 	for _, view := range p.Views() {
 		if view.PrimaryKey { // it has other natural IDs
@@ -82,7 +82,7 @@ func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *inbox.Feed) error {
 			fields = append(fields, crdt.Field(related.Name)+"."+f)
 		}
 	}
-	changed, err := inbox.SetKeyFields(t.Tx, p.Name, fields)
+	changed, err := localfeed.SetKeyFields(t.Tx, p.Name, fields)
 	if err != nil || !changed {
 		return err
 	}
@@ -105,7 +105,7 @@ func recordsWithKey(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) ([]crdt.Rec
 
 // otherRecordsWithKey is recordsWithKey without the record except.
 func otherRecordsWithKey(t *txn.Txn, p *pact.Pact, natural, except crdt.RecordID) ([]crdt.RecordID, error) {
-	known, err := inbox.ByNaturalKey(t.Tx, p.Name, natural)
+	known, err := localfeed.ByNaturalKey(t.Tx, p.Name, natural)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +166,7 @@ func MatchByKey(t *txn.Txn, rc *plan.Context) (id crdt.RecordID, known bool, err
 // key fields wait for their encryption key. That is a record whose ID was derived from this natural
 // key or that had it before, or any record that the agent has not read since it began to catch up.
 func MayMatchSealedKey(t *txn.Txn, rc *plan.Context) (bool, error) {
-	waits, err := inbox.CountKeyWaits(t.Tx, rc.Pact.Name)
+	waits, err := localfeed.CountKeyWaits(t.Tx, rc.Pact.Name)
 	if err != nil || waits.All == 0 {
 		return false, err
 	}
@@ -174,7 +174,7 @@ func MayMatchSealedKey(t *txn.Txn, rc *plan.Context) (bool, error) {
 	if !ok || waits.NaturalKeys > 0 {
 		return ok, nil
 	}
-	known, err := inbox.ByNaturalKey(t.Tx, rc.Pact.Name, natural)
+	known, err := localfeed.ByNaturalKey(t.Tx, rc.Pact.Name, natural)
 	if err != nil {
 		return false, err
 	}

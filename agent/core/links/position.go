@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -23,12 +23,12 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// A table with a log publishes no checkpoints. Its database keeps a position instead, which says how far the feed was applied
+// A table with a log publishes no shadow digests. Its database keeps a position instead, which says how far the feed was applied
 // and the log was captured, and lists the records for which that is not true. A lost or stale store recovers in three steps:
 //
 //  1. The poller loads the position; see [HandlePositionLoaded].
 //  2. [AdvanceRecovery] restores the implied links, and queues a read of every linked row.
-//  3. Each read is compared with the position; see [record.SavedCheckpoint]. [EndRecovery] follows the last.
+//  3. Each read is compared with the position; see [record.SavedShadowDigest]. [EndRecovery] follows the last.
 
 const (
 	// maxUnsettled limits the records that a position lists. With more, the database keeps the previous one.
@@ -49,7 +49,7 @@ func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) 
 	if !t.KeepsPosition(system) { // it may still have to load one, if it has kept one before
 		return model.Position{Settled: st.Generation == t.Self.Generation}, nil
 	}
-	feed, err := inbox.GetFeed(t.Tx, p.Name)
+	feed, err := localfeed.GetFeed(t.Tx, p.Name)
 	if err != nil || !feed.Ready() || feed.Reseed.Active || st.Generation != t.Self.Generation || st.RecoveryMillis != 0 {
 		return out, err
 	}
@@ -79,7 +79,7 @@ func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) 
 	ids = append(ids, unsettled...)
 	slices.SortFunc(ids, model.CompareIDs)
 	for _, id := range slices.Compact(ids) {
-		linked, err := inbox.HasShadow(t.Tx, system, id)
+		linked, err := localfeed.HasShadow(t.Tx, system, id)
 		if err != nil {
 			return out, err
 		}
@@ -98,7 +98,7 @@ func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) 
 // are too many, or cannot be listed.
 func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, err error) {
 	p := t.PactOf(system)
-	if keys, err := inbox.CountKeyWaits(t.Tx, p.Name); err != nil || keys.CatchUp > 0 {
+	if keys, err := localfeed.CountKeyWaits(t.Tx, p.Name); err != nil || keys.CatchUp > 0 {
 		return nil, true, err
 	}
 	// Each table reads the whole outbox, so many tables wait until that is short.
@@ -120,7 +120,7 @@ func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, e
 	if err != nil {
 		return nil, true, err
 	}
-	sealed, err := inbox.ListKeyWaits(t.Tx, p.Name, "", maxUnsettled)
+	sealed, err := localfeed.ListKeyWaits(t.Tx, p.Name, "", maxUnsettled)
 	if err != nil {
 		return nil, true, err
 	}
@@ -204,7 +204,7 @@ func restoreLinks(t *txn.Txn, system string, implied bool) (done bool, err error
 		return false, err
 	}
 	p := t.PactOf(system)
-	ids, err := inbox.RecordIDs(t.Tx, p.Name, p.Record, r.After, maxRecoveredPerStep)
+	ids, err := localfeed.RecordIDs(t.Tx, p.Name, p.Record, r.After, maxRecoveredPerStep)
 	if err != nil || len(ids) == 0 {
 		return err == nil, err
 	}
@@ -255,7 +255,7 @@ func hadRow(t *txn.Txn, system string, id crdt.RecordID, own bool, at *agentv1.T
 	if plan.IsListed(at.GetUnsettled(), id) {
 		return true, nil
 	}
-	feed, err := inbox.GetFeed(t.Tx, p.Name)
+	feed, err := localfeed.GetFeed(t.Tx, p.Name)
 	lifeApplied := plan.WasApplied(&t.Env, &feed, system, &life, at)
 	if err != nil || !plan.IsValidDelete(&life) {
 		return lifeApplied || own && life.Op.Base == crdt.Base{}, err

@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -104,7 +104,7 @@ func IndexShared(t *txn.Txn, rc *plan.Context) error {
 	if !ok {
 		return nil
 	}
-	return inbox.IndexNaturalKey(t.Tx, rc.Pact.Name, natural, rc.Shadow.ID)
+	return localfeed.IndexNaturalKey(t.Tx, rc.Pact.Name, natural, rc.Shadow.ID)
 }
 
 // ReleaseRow ends the link of a row for the given reason, and reads the row again as an unlinked one.

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
@@ -57,7 +57,7 @@ func rewriteRefs(t *txn.Txn, p *pact.Pact, w wait.Wait) error {
 	var found []crdt.Op
 	var next []byte // where to continue; nil at the end
 	id, reads := w.Register(p.Name).Record, 0
-	err := inbox.Scan(t.Tx, p.Name, w.Cursor, func(key []byte, r crdt.Register) error {
+	err := localfeed.Scan(t.Tx, p.Name, w.Cursor, func(key []byte, r crdt.Register) error {
 		if reads++; reads > maxRefRewriteReads || len(found) == maxRefRewrites {
 			next = bytes.Clone(key)
 			return store.ErrStop

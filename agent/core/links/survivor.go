@@ -4,7 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
@@ -129,7 +129,7 @@ func DiscoverMerge(t *txn.Txn, system string, sh *shadow.Record) error {
 }
 
 // Merges returns the records with which each record of a pact was merged, in either direction, by an
-// operator or in one of this agent's systems. If the pact allows merges, it reads the whole inbox.
+// operator or in one of this agent's systems. If the pact allows merges, it reads the whole local feed.
 func Merges(t *txn.Txn, p *pact.Pact) (map[crdt.Key][]crdt.RecordID, error) {
 	all := map[crdt.Key][]crdt.RecordID{}
 	add := func(view *pact.Pact, a, b crdt.RecordID) {
@@ -148,7 +148,7 @@ func Merges(t *txn.Txn, p *pact.Pact) (map[crdt.Key][]crdt.RecordID, error) {
 	if !p.EverAllowedMerges() {
 		return all, nil
 	}
-	return all, inbox.Scan(t.Tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
+	return all, localfeed.Scan(t.Tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
 		key := r.Op.Key
 		if key.Field != crdt.FieldMergedInto {
 			return nil

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -35,7 +35,7 @@ func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
 			sh.Fields.Set(f, shadow.Field{Version: field.Version})
 		}
 	}
-	if err := inbox.DeleteShadow(t.Tx, system, sh.ID); err != nil {
+	if err := localfeed.DeleteShadow(t.Tx, system, sh.ID); err != nil {
 		return err
 	}
 	if err := shadow.Suspend(t.Tx, system, sh); err != nil {

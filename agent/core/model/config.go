@@ -60,9 +60,9 @@ type Config struct {
 	JournalBytes int64
 	// MemberStoredBytes lowers the result of MemberLimit, unless it is 0.
 	MemberStoredBytes int64
-	// HeadInterval is the time from a change of a pact's state to the head that reports it, and so
-	// the least time between two heads. If it is 0, the agent emits no heads.
-	HeadInterval time.Duration
+	// AttestationInterval is the time from a change of a pact's state to the attestation that reports it, and so
+	// the least time between two attestations. If it is 0, the agent emits no attestations.
+	AttestationInterval time.Duration
 }
 
 // EndedPact identifies a pact that has ended, or that the agent has left.

@@ -5,15 +5,15 @@
 //
 // Within agent, it may import keys/..., store/... and wording.
 //
-// # Checkpoints
+// # ShadowDigests
 //
 // The package defines the value of a record's link register: the local key, and a
-// [Checkpoint] from which a lost store rebuilds the record's shadow. Package stages writes checkpoints, and packages plan
+// [ShadowDigest] from which a lost store rebuilds the record's shadow. Package stages writes shadow digests, and packages plan
 // and entries read them.
 //
 // A link register has one of these values, all sealed (encrypted) but the last:
 //
-//	[key, flags, bytes]  a [Link] with a checkpoint
+//	[key, flags, bytes]  a [Link] with a shadow digest
 //	[key, flags]         a [Link] without one
 //	null                 out of scope; the local key stays in the shadow
 //

@@ -11,10 +11,10 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// checkpointVersion is the format of checkpoints.
-const checkpointVersion = 1
+// shadowDigestVersion is the format of shadow digests.
+const shadowDigestVersion = 1
 
-// Link is the value of a link register without its checkpoint.
+// Link is the value of a link register without its shadow digest.
 type Link struct {
 	// Key is "" if there is no local record. Unlike Unlinked, that does not prevent a new link.
 	Key connectors.Key
@@ -68,8 +68,8 @@ func ParseLink(v value.Value) Link {
 }
 
 // LinkValue returns the value of a link register that holds l and c.
-func (c *Checkpoint) LinkValue(l Link) value.Value {
-	m := &agentv1.Checkpoint{HistoryId: c.HistoryID, Copies: c.Copies, Format: checkpointVersion}
+func (c *ShadowDigest) LinkValue(l Link) value.Value {
+	m := &agentv1.ShadowDigest{HistoryId: c.HistoryID, Copies: c.Copies, Format: shadowDigestVersion}
 	m.Hashes, m.Stamps = make([]uint64, 0, 3*c.Len()), make([]int64, 0, c.Len())
 	var previous crdt.Stamp
 	for _, f := range c.fields {
@@ -77,28 +77,28 @@ func (c *Checkpoint) LinkValue(l Link) value.Value {
 		m.Stamps, previous = append(m.Stamps, int64(f.Stamp-previous)), f.Stamp
 	}
 	for _, r := range c.Respelled {
-		m.Respelled = append(m.Respelled, &agentv1.Checkpoint_Respelling{Local: r.Local, Text: r.Text})
+		m.Respelled = append(m.Respelled, &agentv1.ShadowDigest_Respelling{Local: r.Local, Text: r.Text})
 	}
 	encoded, _ := proto.Marshal(m) // cannot fail without required fields and UTF-8 validation
 	bare := l.Value()
 	return value.List(bare.At(0), bare.At(1), value.Bytes(encoded))
 }
 
-// DecodeCheckpoint returns the checkpoint in the value of a link register. It is empty if
+// DecodeShadowDigest returns the shadow digest in the value of a link register. It is empty if
 // there is none that this program can read.
-func DecodeCheckpoint(link value.Value) *Checkpoint {
+func DecodeShadowDigest(link value.Value) *ShadowDigest {
 	if link.Kind() != value.KindList || link.Len() != 3 {
-		return &Checkpoint{}
+		return &ShadowDigest{}
 	}
-	var m agentv1.Checkpoint
-	if proto.Unmarshal(link.At(2).AsBytes(), &m) != nil || m.Format != checkpointVersion || len(m.Hashes) != 3*len(m.Stamps) {
-		return &Checkpoint{}
+	var m agentv1.ShadowDigest
+	if proto.Unmarshal(link.At(2).AsBytes(), &m) != nil || m.Format != shadowDigestVersion || len(m.Hashes) != 3*len(m.Stamps) {
+		return &ShadowDigest{}
 	}
-	c := &Checkpoint{HistoryID: m.HistoryId, fields: make([]CheckpointField, len(m.Stamps)), Copies: m.Copies}
+	c := &ShadowDigest{HistoryID: m.HistoryId, fields: make([]ShadowDigestField, len(m.Stamps)), Copies: m.Copies}
 	var stamp crdt.Stamp
 	for i, delta := range m.Stamps {
 		stamp += crdt.Stamp(delta)
-		c.fields[i] = CheckpointField{name: m.Hashes[3*i], observed: m.Hashes[3*i+1], version: m.Hashes[3*i+2], Stamp: stamp}
+		c.fields[i] = ShadowDigestField{name: m.Hashes[3*i], observed: m.Hashes[3*i+1], version: m.Hashes[3*i+2], Stamp: stamp}
 	}
 	for _, r := range m.Respelled {
 		c.Respelled = append(c.Respelled, Respelling{Local: r.Local, Text: r.Text})
@@ -112,15 +112,15 @@ func IsNullLink(keys *keyring.Keyring, r *crdt.Register) bool {
 	return !r.IsZero() && err == nil && v.IsNull()
 }
 
-// IsCheckpointOp reports whether an op only replaces a checkpoint. Other sites cannot
+// IsShadowDigestOp reports whether an op only replaces a shadow digest. Other sites cannot
 // open its value, so it carries a mark.
-func IsCheckpointOp(op *crdt.Op) bool {
-	return op.Evidence.Class == crdt.EvidenceCheckpoint && op.Key.Field.IsPrivate()
+func IsShadowDigestOp(op *crdt.Op) bool {
+	return op.Evidence.Class == crdt.EvidenceShadowDigest && op.Key.Field.IsPrivate()
 }
 
 // IsBookkeeping reports whether an op stays out of the journal and of plans, because it is no event of
 // its own for a user.
 func IsBookkeeping(op *crdt.Op) bool {
 	f := op.Key.Field
-	return f.Reserved() && (IsCheckpointOp(op) || op.Key.IsHead() || f.IsUnshared() || f.IsValueKeys())
+	return f.Reserved() && (IsShadowDigestOp(op) || op.Key.IsAttestation() || f.IsUnshared() || f.IsValueKeys())
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -53,7 +53,7 @@ func HandleRestore(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, er
 	if c.Restoring {
 		return pendingRestoreResult(t, &c.Loser)
 	}
-	feed, err := inbox.GetFeed(t.Tx, e.Pact)
+	feed, err := localfeed.GetFeed(t.Tx, e.Pact)
 	if err != nil {
 		return effect.CommandResult{}, err
 	}
@@ -106,9 +106,9 @@ func keepCurrent(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (effect.CommandRe
 	case c.Restoring:
 		return effect.Refuse(effect.RefusedResolved, resolvingMessage), nil
 	case obstacle.Code != "":
-		return effect.CommandResult{}, inbox.HideConflict(t.Tx, c.Key)
+		return effect.CommandResult{}, localfeed.HideConflict(t.Tx, c.Key)
 	}
-	feed, err := inbox.GetFeed(t.Tx, key.Pact)
+	feed, err := localfeed.GetFeed(t.Tx, key.Pact)
 	if err != nil {
 		return effect.CommandResult{}, err
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -98,7 +98,7 @@ func LoadCounterLedger(tx store.Tx, cfg *model.Config, share crdt.Key) (*Counter
 	}); err != nil {
 		return nil, err
 	}
-	registers, err := inbox.OfRecord(tx, share)
+	registers, err := localfeed.OfRecord(tx, share)
 	for i := range registers {
 		op := &registers[i].Op
 		if of, author, ok := op.Key.Field.ShareOf(); ok && of == counter && l.isOwn(author) && !l.emitted[op.ID()] {
@@ -130,7 +130,7 @@ func (l *CounterLedger) CheckUndo(op crdt.OpID) effect.Refusal {
 
 // checkDeltaUndo is [CounterLedger.CheckUndo], but refuses until the feed has caught up.
 func checkDeltaUndo(t *txn.Txn, share crdt.Key, op crdt.OpID) (effect.Refusal, error) {
-	if feed, err := inbox.GetFeed(t.Tx, share.Pact); err != nil || !feed.CaughtUp {
+	if feed, err := localfeed.GetFeed(t.Tx, share.Pact); err != nil || !feed.CaughtUp {
 		return effect.Refusal{Code: effect.RefusedBusy, Message: "Entente has not caught up with the hub yet; try again shortly", Temporary: true}, err
 	}
 	l, err := LoadCounterLedger(t.Tx, t.Config, share)

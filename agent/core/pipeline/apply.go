@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -197,7 +197,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.UnlinkEntry:
 		return shadow.UnlinkEntry(t.Tx, system, id, &a.Link)
 	case plan.AddChild:
-		return inbox.AddChild(t.Tx, r.Pact.Name, id, a.Child)
+		return localfeed.AddChild(t.Tx, r.Pact.Name, id, a.Child)
 	case plan.SetFileSum:
 		return putOrDelete(t, FileSumRow(system, a.File), a.Sum)
 	case plan.Transfer:

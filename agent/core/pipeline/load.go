@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -39,7 +39,7 @@ func loadSystem(r *run) {
 		return
 	}
 	r.State, r.Times = get(waits.LoadSystemState(t.Tx, r.System))(r), get(intents.LoadBackfillTimes(t, r.System))(r)
-	r.Feed, r.KeyWaits = get(inbox.GetFeed(t.Tx, r.Pact.Name))(r), get(inbox.CountKeyWaits(t.Tx, r.Pact.Name))(r)
+	r.Feed, r.KeyWaits = get(localfeed.GetFeed(t.Tx, r.Pact.Name))(r), get(localfeed.CountKeyWaits(t.Tx, r.Pact.Name))(r)
 	if r.Sys.Capabilities.Table {
 		r.Recovery = get(record.LoadRecovery(t, r.System))(r)
 	}
@@ -141,7 +141,7 @@ func loadLink(r *run) {
 func loadConflicts(r *run) {
 	key := r.KeyOf(r.ID, "")
 	if r.Conflicts, r.fields.Lost = nil, nil; r.Registers(key).Received.Fields(crdt.Field.IsConflict) != nil {
-		r.Conflicts, r.fields.Lost = get(inbox.ConflictsOf(r.t.Tx, key))(r), get(fields.LoadLost(r.t, r.Pact, key))(r)
+		r.Conflicts, r.fields.Lost = get(localfeed.ConflictsOf(r.t.Tx, key))(r), get(fields.LoadLost(r.t, r.Pact, key))(r)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -91,7 +91,7 @@ func loadEntryLinks(r *run) {
 func loadChildren(r *run) {
 	for _, parent := range slices.Compact(append([]crdt.RecordID{r.Shadow.Shared(), r.ID}, r.entries.Merged...)) {
 		loadRecord(r, parent)
-		r.entries.Children[parent] = get(inbox.Children(r.t.Tx, r.Pact.Name, parent))(r)
+		r.entries.Children[parent] = get(localfeed.Children(r.t.Tx, r.Pact.Name, parent))(r)
 		for _, child := range r.entries.Children[parent] {
 			if parent != r.ID {
 				child = r.AliasOf(child)

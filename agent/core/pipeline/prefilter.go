@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -47,7 +47,7 @@ func mayBeOwnCopy(t *txn.Txn, system string, s *connectors.Summary) (bool, error
 	}
 	// The account may be a person's, whose tickets from before the first connection are not copies. Only the
 	// hub shows whether that connection was the first.
-	feed, err := inbox.GetFeed(t.Tx, t.PactOf(system).Name)
+	feed, err := localfeed.GetFeed(t.Tx, t.PactOf(system).Name)
 	if err != nil {
 		return false, err
 	}

@@ -195,7 +195,7 @@ type (
 	InheritLink struct{ Recreated bool }
 	// TakeLink moves the link of a ticket from the project that the ticket has left to this system.
 	TakeLink struct{ *Move }
-	// PublishLink sets the record's link register to Value, which names the local key and has a checkpoint.
+	// PublishLink sets the record's link register to Value, which names the local key and has a shadow digest.
 	PublishLink struct{ Value value.Value }
 	// ReportAbsent tells the other sites that their edits no longer reach the record, for example because it was deleted here.
 	ReportAbsent struct{ model.Absence }
@@ -293,7 +293,7 @@ const (
 	// comment right after they have posted it.
 	RecheckSoon
 
-	// PublishPlainLink sets the record's link register without a checkpoint. It sends nothing if the link follows from a primary key.
+	// PublishPlainLink sets the record's link register without a shadow digest. It sends nothing if the link follows from a primary key.
 	PublishPlainLink
 	// EnsureLink is like PublishPlainLink, but only if the link register is still unwritten.
 	EnsureLink

@@ -150,8 +150,8 @@ func (o *Origin) IsUndecided(env *Env, collection connectors.Collection, e *conn
 // Published is what the pact has about a record's link.
 type Published struct {
 	Link crdt.Register
-	// Checkpoint is nil if Link does not name this local record.
-	Checkpoint *model.Checkpoint
+	// ShadowDigest is nil if Link does not name this local record.
+	ShadowDigest *model.ShadowDigest
 }
 
 // Claim is the agent's own evidence that a local record belongs to a pact. It must come from the store,

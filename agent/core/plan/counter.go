@@ -311,7 +311,7 @@ func (counter) agrees(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool 
 }
 
 // lags reports whether other agents changed a counter and the history shows that the agent's
-// writes here add up to a different amount. Without a history, any change since the checkpoint may be a user's.
+// writes here add up to a different amount. Without a history, any change since the shadow digest may be a user's.
 func lags(p *FieldPlanner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 	locals := p.Locals(f)
 	unwritten, changed := int64(0), false
@@ -324,7 +324,7 @@ func lags(p *FieldPlanner, f crdt.Field, c *CounterSum, observed model.Tuple) bo
 		return false
 	}
 	if !p.HasHistory(locals) {
-		was, known := p.Checkpoint().Field(f)
+		was, known := p.ShadowDigest().Field(f)
 		return known && !was.HasValues(shadow.ValuesOf(observed))
 	}
 	if !p.IsOwnAuthor(c.BaselineRegister.Op.Author) {

@@ -17,7 +17,7 @@
 // A decision with many cases is a struct of facts with a Decide method, such as [Change]. The first case that applies
 // wins, and the table in its test is its specification.
 //
-// Within agent, it may import keys/..., effect, model, notemark, wording, and for their types only store/inbox, store/journal, store/outbox,
+// Within agent, it may import keys/..., effect, model, notemark, wording, and for their types only store/localfeed, store/journal, store/outbox,
 // store/shadow, store/verified and store/wait.
 //
 // # History

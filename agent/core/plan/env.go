@@ -190,7 +190,7 @@ func (e *Env) Referenced(system string) Referenced {
 	return e.referenced
 }
 
-// KeepsPosition reports whether a system recovers from a position in its database, and so publishes no checkpoints. A position
+// KeepsPosition reports whether a system recovers from a position in its database, and so publishes no shadow digests. A position
 // says nothing about sets, counters and entries, nor about what another sync has written to the same rows.
 func (e *Env) KeepsPosition(system string) bool {
 	if c := &e.positioned; c.system != system {

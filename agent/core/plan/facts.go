@@ -2,7 +2,7 @@ package plan
 
 import (
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -52,7 +52,7 @@ type SystemFacts struct {
 	// Recovery has the position that a table has stored in its own database. It is nil unless the agent has loaded that position.
 	Recovery *agentv1.TableRecovery
 	// Feed says how far the agent has read the pact's feed.
-	Feed inbox.Feed
+	Feed localfeed.Feed
 	// KeyWaits counts the received registers that the agent cannot decrypt yet, because their key has not arrived.
 	KeyWaits *agentv1.KeyWaitCounts
 	// Allowed has the number of changes that each brake still lets pass.

@@ -311,12 +311,12 @@ func (scalar) addSeen(p *FieldPlanner, f crdt.Field, seen map[crdt.Field]crdt.Ba
 	seen[f] = sharedRegisters(p).WithOrigin(f, p.Shadow.Field(f).Version).Base()
 }
 
-// recoverSeen adds to seen the versions that a deleted record had according to its checkpoint.
+// recoverSeen adds to seen the versions that a deleted record had according to its shadow digest.
 func recoverSeen(p *FieldPlanner, seen map[crdt.Field]crdt.Base) {
 	if p.Shadow.Generation >= p.Self.Generation {
 		return
 	}
-	saved := p.Checkpoint()
+	saved := p.ShadowDigest()
 	registers, onlySystem := ownRegisters(p), len(p.SystemsFor(p.Pact.Name, p.Pact.Record)) == 1
 	for _, f := range registers.Received.Fields(func(crdt.Field) bool { return true }) {
 		r := registers.Delivered(f)

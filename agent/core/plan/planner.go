@@ -37,9 +37,9 @@ type Planner struct {
 	// draft is the copy of the shadow that this stage may change, or nil; see EditShadow.
 	draft *shadow.Record
 
-	// The results of Keys and Checkpoint, which are expensive.
-	keys       *keyring.Keyring
-	checkpoint *model.Checkpoint
+	// The results of Keys and ShadowDigest, which are expensive.
+	keys         *keyring.Keyring
+	shadowDigest *model.ShadowDigest
 }
 
 // Do adds an action.

@@ -13,12 +13,12 @@ import (
 
 // recoverField decides whether a field whose shadow was lost with the store is outdated or was
 // edited, and captures the edit. It returns false if the shadow was not lost, or neither the
-// checkpoint nor the history has evidence.
+// shadow digest nor the history has evidence.
 func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
 	if !p.IsRebuilding() {
 		return false
 	}
-	saved := p.Checkpoint()
+	saved := p.ShadowDigest()
 	was, known := saved.Field(f)
 	if was.Stamp > want.Op.Stamp {
 		return false // the hub refused or lost that version
@@ -37,7 +37,7 @@ func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value
 			edited = false // the system respelled the element; no user changed it
 		}
 		for i := range h.later {
-			// The state at the checkpoint is known by its version, not by its value.
+			// The state at the shadow digest is known by its version, not by its value.
 			if i > 0 || h.wrote || !known {
 				sawWant = sawWant || mapsTo(p, f, InitialValues(h.later[i:], locals, observed), want)
 			}
@@ -78,7 +78,7 @@ func recoverColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val valu
 		return false
 	case want.Op.Author == life.Op.Author && want.Op.Seq < life.Op.Seq && want.Op.Base == (crdt.Base{}): // the row began with this version
 		emitEditOver(p, f, observed, val, want, when)
-	case p.Checkpoint().Positional && want.Op.Stamp.Millis()+p.Self.AheadMillis > p.Recovery.GetLastMark(): // it is newer than the last write
+	case p.ShadowDigest().Positional && want.Op.Stamp.Millis()+p.Self.AheadMillis > p.Recovery.GetLastMark(): // it is newer than the last write
 		return false
 	default:
 		setShadow(p, f, shadow.Field{Version: p.VersionOf(&want.Register)})
@@ -95,7 +95,7 @@ func isHeldByRecovery(p *FieldPlanner, f crdt.Field) bool {
 }
 
 // isUntouchedCopy reports whether the agent has created a record, and nobody has changed it since. That shows without a
-// history, and although the store was lost before it published the record's first checkpoint.
+// history, and although the store was lost before it published the record's first shadow digest.
 func isUntouchedCopy(rec *connectors.Record) bool {
 	return rec.CreatedBy.Self && !rec.Created.IsZero() && rec.Updated.Equal(rec.Created)
 }
@@ -104,7 +104,7 @@ func isUntouchedCopy(rec *connectors.Record) bool {
 // that resolves it no longer rebuilds the shadow, and would choose one side as in an initial sync. So
 // the shadow is set such that the value then counts as an edit.
 func recoverUnresolved(p *FieldPlanner, f crdt.Field, observed model.Tuple, problem *model.Problem) {
-	saved := p.Checkpoint()
+	saved := p.ShadowDigest()
 	want := desiredRegister(p, f)
 	switch was, known := saved.Field(f); {
 	case known && was.HasValues(shadow.ValuesOf(observed)), !known && isUntouchedCopy(p.Rec):
@@ -134,7 +134,7 @@ func markAsUnbasedEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 // restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
 // value of want, Update then writes that. If it has this agent's losing edit of an open
 // conflict, the pact's conflict policy applies to that edit again.
-func restoreShadowField(p *FieldPlanner, f crdt.Field, observed model.Tuple, was model.CheckpointField, want *Register) {
+func restoreShadowField(p *FieldPlanner, f crdt.Field, observed model.Tuple, was model.ShadowDigestField, want *Register) {
 	if !was.HasValues(shadow.ValuesOf(observed)) {
 		var why shadow.Unshared
 		if last, ok := lastChangeOf(p, f); ok && last.Actor.Automation {

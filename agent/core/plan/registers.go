@@ -10,7 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keys/keyring"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -22,11 +22,11 @@ import (
 // Registers has the registers of one record or entry.
 type Registers struct {
 	Key      crdt.Key // without a field
-	Received inbox.Snapshot
+	Received localfeed.Snapshot
 	Pending  []*outbox.Entry // this agent's ops in the outbox, oldest first
 }
 
-// newest returns the ID of a register's newest op, and that op if it is in the outbox and not yet in the inbox.
+// newest returns the ID of a register's newest op, and that op if it is in the outbox and not yet in the local feed.
 func (r *Registers) newest(f crdt.Field) (crdt.OpID, *crdt.Op) {
 	received := r.Received.Version(f)
 	return NewestOf(f, received.ID, received.Stamp, r.Pending)
@@ -94,7 +94,7 @@ func (r *Registers) Parts() (parts []crdt.Register) {
 }
 
 // WithOrigin returns the version v of f with its origin, if the feed has delivered it since v was stored. A shadow gets the
-// origin of this agent's own op only when the inbox replaces that op.
+// origin of this agent's own op only when the local feed replaces that op.
 func (r *Registers) WithOrigin(f crdt.Field, v shadow.Version) shadow.Version {
 	if delivered := r.Received.Version(f); !v.ID.IsZero() && delivered.ID == v.ID && !delivered.Origin.IsZero() {
 		v.Origin = delivered.Origin

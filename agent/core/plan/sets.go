@@ -156,7 +156,7 @@ func recoverRespellings(p *FieldPlanner, b *expandedBinding) {
 	if p.Shadow == nil || !p.IsRebuilding() {
 		return
 	}
-	saved := p.Checkpoint()
+	saved := p.ShadowDigest()
 	for _, name := range lists.SortedKeys(b.sets) {
 		for _, observed := range b.sets[name].items {
 			local := model.ShortHash(string(name) + "/" + observed)

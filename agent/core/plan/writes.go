@@ -6,8 +6,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -75,7 +75,7 @@ func AmbiguityDeadline(c *model.Config, system string, in *Intent) int64 {
 
 // MayPredateRestore reports whether the version in r may have been written here during the time that a
 // restored or rebuilt store has lost.
-func MayPredateRestore(feed *inbox.Feed, r *crdt.Register) bool {
+func MayPredateRestore(feed *localfeed.Feed, r *crdt.Register) bool {
 	return feed.RestoreHead != 0 && (r.Origin.Epoch != feed.Epoch || r.Origin.Offset <= feed.RestoreHead) // other epochs are older
 }
 

@@ -5,9 +5,9 @@
 // # Ops
 //
 // The package turns a local change into an op. [EmitOp] stamps the op, appends it to the outbox, and
-// adds its journal line, except for a checkpoint or head.
+// adds its journal line, except for a shadow digest or attestation.
 //
 // # Positions
 //
-// The package owns the table TableRecoveries, and derives from it the checkpoints of a table that publishes none.
+// The package owns the table TableRecoveries, and derives from it the shadow digests of a table that publishes none.
 package record

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -56,7 +56,7 @@ func isInPeer(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 			return true, err
 		}
 	}
-	links, err := inbox.FieldsOf(t.Tx, plan.RegisterKey(t.PactOf(system), id, ""), func(f crdt.Field) bool {
+	links, err := localfeed.FieldsOf(t.Tx, plan.RegisterKey(t.PactOf(system), id, ""), func(f crdt.Field) bool {
 		site, other, ok := f.LinkOf()
 		return ok && site == t.Config.Site && other != system && (slices.Contains(peers, other) || model.SameBinding(system, other))
 	})

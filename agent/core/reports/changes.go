@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -82,7 +82,7 @@ func OwnChanges(t *txn.Txn, whole *pact.Pact, claims []Change) (all []OwnChange,
 
 // findOwn looks for the op of this agent that a claim means, among the registers of the record or entry key.
 func findOwn(t *txn.Txn, key crdt.Key, claim *Change) (OwnChange, bool, error) {
-	registers, err := inbox.OfRecord(t.Tx, key)
+	registers, err := localfeed.OfRecord(t.Tx, key)
 	if err != nil {
 		return OwnChange{}, false, err
 	}
@@ -102,10 +102,10 @@ func findOwn(t *txn.Txn, key crdt.Key, claim *Change) (OwnChange, bool, error) {
 	return OwnChange{}, false, nil
 }
 
-// NotReceived returns this agent's changes that the hub has and the partner's head does not cover, without a reason.
+// NotReceived returns this agent's changes that the hub has and the partner's attestation does not cover, without a reason.
 // It finds them in the journal, newest first. more means that it did not get to the oldest.
 func NotReceived(t *txn.Txn, p *pact.Pact, r *Report) (all []OwnChange, more bool, err error) {
-	feed, err := inbox.GetFeed(t.Tx, p.Name)
+	feed, err := localfeed.GetFeed(t.Tx, p.Name)
 	if err != nil {
 		return nil, false, err
 	}
@@ -134,7 +134,7 @@ func NotReceived(t *txn.Txn, p *pact.Pact, r *Report) (all []OwnChange, more boo
 	return combine(all), len(all) > 0 && !reached && !complete, err
 }
 
-// currentVersion returns the register of an edit's journal line, if the edit is its version in the inbox.
+// currentVersion returns the register of an edit's journal line, if the edit is its version in the local feed.
 func currentVersion(t *txn.Txn, whole *pact.Pact, l *journal.RecordLine) (crdt.Register, bool, error) {
 	var types []crdt.Type
 	if sys, running := t.Config.Systems[l.System]; running {
@@ -149,7 +149,7 @@ func currentVersion(t *txn.Txn, whole *pact.Pact, l *journal.RecordLine) (crdt.R
 		}
 	}
 	for _, typ := range types {
-		r, err := inbox.Register(t.Tx, crdt.Key{Pact: whole.Name, Type: typ, Record: l.Record, Field: l.Field})
+		r, err := localfeed.Register(t.Tx, crdt.Key{Pact: whole.Name, Type: typ, Record: l.Record, Field: l.Field})
 		if err != nil || !r.IsZero() {
 			return r, r.Op.ID() == l.Op, err
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/wording"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -32,7 +32,7 @@ type Counterpart struct {
 func Counterparts(t *txn.Txn, system string, sh *shadow.Record) (all []Counterpart, err error) {
 	p := t.PactOf(system)
 	key := plan.RegisterKey(p, sh.Shared(), "")
-	links, err := inbox.LinksOf(t.Tx, key)
+	links, err := localfeed.LinksOf(t.Tx, key)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-// Package reports handles what an agent tells other sites besides edits: the state of its copies, and heads.
+// Package reports handles what an agent tells other sites besides edits: the state of its copies, and attestations.
 //
 // Within agent, it may import keys/..., store/..., effect, entries, event, intents, links, model, pipeline, plan, record,
 // stages, txn, waits and wording.
@@ -10,25 +10,25 @@
 // The stages emit the first two, and package feed calls
 // [IndexNumber] and [ReceiveKept] for the registers of the feed. The other functions are queries.
 //
-// # Heads
+// # Attestations
 //
 // The package detects a hub that withholds ops or shows members different histories, and
 // tells partners whether their changes were applied.
 //
 // The feed omits overwritten versions, so a gap in sequence numbers proves nothing. Agents compare
-// states instead. Some time after its inbox has changed, an agent that has read the feed to its end
-// emits a head: a signed op with a summary of each bucket of the inbox. The head follows in the feed
+// states instead. Some time after its local feed has changed, an agent that has read the feed to its end
+// emits an attestation: a signed op with a summary of each bucket of the local feed. The attestation follows in the feed
 // everything that it summarizes. A receiver that has read the feed to its end must therefore have at
 // least that state, and exactly that state in each bucket for which it has received nothing newer
-// than the head.
+// than the attestation.
 //
 // An agent also checks the hub by itself: the feed must reflect the ops that the hub acknowledged,
 // and must reach every offset that the hub has reported.
 //
 // Each finding is an [Alarm], which lasts until a later check passes. Syncing continues meanwhile.
 //
-// Equal inboxes do not prove that the systems agree. A head therefore also carries an encrypted
-// [Summary] of its author's systems, which the driver passes to [PublishHead], and partners get from [List].
+// Equal local feeds do not prove that the systems agree. An attestation therefore also carries an encrypted
+// [Summary] of its author's systems, which the driver passes to [PublishAttestation], and partners get from [List].
 //
-// The package owns the tables HeadStates, PartnerHeads and LostOps.
+// The package owns the tables AttestationStates, PartnerAttestations and LostOps.
 package reports

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -29,10 +29,10 @@ type Number struct {
 var ErrFeedBehind = errors.New("not all records have arrived from the hub yet")
 
 // Numbers returns the numbers that systems have published in a pact. It reads the whole
-// inbox, and fails with [ErrFeedBehind] until the feed has been read to its head once, and
+// local feed, and fails with [ErrFeedBehind] until the feed has been read to its head once, and
 // while a number waits for its encryption key.
 func Numbers(tx store.Tx, keys *keyring.Keyring, p *pact.Pact) ([]Number, error) {
-	feed, err := inbox.GetFeed(tx, p.Name)
+	feed, err := localfeed.GetFeed(tx, p.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -40,13 +40,13 @@ func Numbers(tx store.Tx, keys *keyring.Keyring, p *pact.Pact) ([]Number, error)
 		return nil, ErrFeedBehind
 	}
 	var all []Number
-	err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
+	err = localfeed.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
 		if r.Op.Key.Type != p.Record {
 			return nil
 		}
 		if _, _, ok := r.Op.Key.Field.NumberOf(); ok && keys.LacksKey(&r.Op) {
 			if keys.IsWithheld(&r.Op) { // the key comes only if the record is still shared
-				if waits, err := inbox.AwaitsDisclosure(tx, r.Op.Key); err != nil || !waits {
+				if waits, err := localfeed.AwaitsDisclosure(tx, r.Op.Key); err != nil || !waits {
 					return err
 				}
 			}
@@ -63,7 +63,7 @@ func Numbers(tx store.Tx, keys *keyring.Keyring, p *pact.Pact) ([]Number, error)
 // NumbersOf returns the numbers that systems have published for the record that key names,
 // ordered by site and system.
 func NumbersOf(tx store.Tx, keys *keyring.Keyring, key crdt.Key) ([]Number, error) {
-	registers, err := inbox.OfRecord(tx, key)
+	registers, err := localfeed.OfRecord(tx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func IndexNumber(t *txn.Txn, r *crdt.Register) error {
 	if !ok || len(number) > shadow.NumberBytesMax {
 		return nil
 	}
-	return inbox.IndexNumber(t.Tx, r.Op.Key, number)
+	return localfeed.IndexNumber(t.Tx, r.Op.Key, number)
 }
 
 // ByNumber returns the records of a pact for which another agent has published a number. It compares
@@ -95,7 +95,7 @@ func ByNumber(tx store.Tx, keys *keyring.Keyring, pactName crdt.Pact, number str
 	if number = shadow.NormalizeNumber(number); len(number) > shadow.NumberBytesMax {
 		return nil, nil
 	}
-	indexed, err := inbox.ByNumber(tx, pactName, number)
+	indexed, err := localfeed.ByNumber(tx, pactName, number)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -43,7 +43,7 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 }
 
 // Unapplied returns the changes of other agents that a system has received and not applied, for the agent's
-// summary. It compares the inbox with the shadows of the records that have a hold or pending work. A change
+// summary. It compares the local feed with the shadows of the records that have a hold or pending work. A change
 // without a hold has no time. more means that some of those records were left out.
 func Unapplied(t *txn.Txn, system string) (all []Change, more bool, err error) {
 	held, moreHeld, err := heldRecords(t, system)
@@ -178,7 +178,7 @@ func reasonOf(h *model.Hold) Reason {
 
 // workReason returns the reason for the changes of a record that have no hold, or 0 if it has no pending work.
 func workReason(t *txn.Txn, system string, id crdt.RecordID) (Reason, error) {
-	sh, linked, err := inbox.Shadow(t.Tx, system, id)
+	sh, linked, err := localfeed.Shadow(t.Tx, system, id)
 	if err != nil {
 		return 0, err
 	}
@@ -284,7 +284,7 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 	if err != nil {
 		return nil, err
 	}
-	sh, linked, err := inbox.Shadow(t.Tx, system, id)
+	sh, linked, err := localfeed.Shadow(t.Tx, system, id)
 	if err != nil {
 		return nil, err
 	}
@@ -316,7 +316,7 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 }
 
 func outdatedFields(t *txn.Txn, rc *plan.Context) (keys []crdt.Key, err error) {
-	registers, err := inbox.OfRecord(t.Tx, rc.Key(""))
+	registers, err := localfeed.OfRecord(t.Tx, rc.Key(""))
 	if err != nil {
 		return nil, err
 	}

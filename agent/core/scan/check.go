@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
@@ -34,7 +34,7 @@ func (c check) isReady() (bool, error) {
 	if p == nil || c.t.Config.Systems[c.system].SchemaPending {
 		return false, nil
 	}
-	feed, err := inbox.GetFeed(c.t.Tx, p.Name)
+	feed, err := localfeed.GetFeed(c.t.Tx, p.Name)
 	return feed.Ready(), err
 }
 
@@ -215,7 +215,7 @@ func (c check) sampleShared(id crdt.RecordID) error {
 }
 
 func (c check) visitSharedRecord(id crdt.RecordID) error {
-	if linked, err := inbox.HasShadow(c.t.Tx, c.system, id); err != nil || linked && c.Sample == 0 {
+	if linked, err := localfeed.HasShadow(c.t.Tx, c.system, id); err != nil || linked && c.Sample == 0 {
 		return err
 	}
 	sh, err := c.t.LoadShadow(c.system, id)

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -178,7 +178,7 @@ func (j job) visitLinked(sh *shadow.Record) error {
 
 // offer enqueues a shared record that the system lacks, because its new binding may accept it.
 func (j job) offer(id crdt.RecordID) error {
-	if linked, err := inbox.HasShadow(j.t.Tx, j.system, id); err != nil || linked {
+	if linked, err := localfeed.HasShadow(j.t.Tx, j.system, id); err != nil || linked {
 		return err
 	}
 	life, err := j.t.LifeID(j.t.PactOf(j.system), id)

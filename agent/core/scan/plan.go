@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -104,7 +104,7 @@ func (p bindingPlan) thinOut() error {
 
 // wantUncreated selects a shared record that has no link, and would not get one. Its ID takes the place of a local key.
 func (p bindingPlan) wantUncreated(id crdt.RecordID) error {
-	if linked, err := inbox.HasShadow(p.t.Tx, p.system, id); err != nil || linked {
+	if linked, err := localfeed.HasShadow(p.t.Tx, p.system, id); err != nil || linked {
 		return err
 	}
 	if matched, err := p.item(stageMatched, connectors.Key(id[:])).Remove(p.t.Tx); err != nil || matched {

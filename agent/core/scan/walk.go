@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/agent/store/verified"
@@ -300,7 +300,7 @@ func (r *run) sampleStart() []byte {
 // visitShared calls visit for the next records of the pact. In a sample, visit adds to Sampled.
 func (r *run) visitShared(visit func(crdt.RecordID) error) error {
 	p := r.t.PactOf(r.system)
-	ids, err := inbox.RecordIDs(r.t.Tx, p.Name, p.Record, r.Position, maxRows)
+	ids, err := localfeed.RecordIDs(r.t.Tx, p.Name, p.Record, r.Position, maxRows)
 	if err != nil {
 		return err
 	}

@@ -43,11 +43,11 @@ func Capture(p *CaptureInput) (out Captured) {
 	case p.Confirmed.Mode == Paused:
 		captureWithdrawals(p.Planners)
 	case awaitNewTarget(p.Planner, p.ID, p.NewTarget):
-		saveCheckpoint(p.Planners, p.Confirmed.checkpoint)
+		saveShadowDigest(p.Planners, p.Confirmed.shadowDigest)
 	default:
 		out = captureEdits(p.Planners, p.Confirmed.replaced)
 		if out.Continues = !isUpToDate(p.Planners, out.unsettled); !out.Continues {
-			saveCheckpoint(p.Planners, p.Confirmed.checkpoint)
+			saveShadowDigest(p.Planners, p.Confirmed.shadowDigest)
 		}
 	}
 	return out

@@ -35,7 +35,7 @@ type Confirmed struct {
 	reentered        bool         // the record was out of scope until this read
 	replaced         []crdt.Field // the fields for which the system has stored another value than the agent wrote
 	entryWriteFailed bool         // the last write was of a comment or file, and had no effect
-	checkpoint       checkpointState
+	shadowDigest     shadowDigestState
 }
 
 // A confirmation is one call of [Confirm], with the result so far.
@@ -50,7 +50,7 @@ type confirmation struct {
 // what the read shows.
 func Confirm(in *ConfirmInput) Confirmed {
 	p := &confirmation{ConfirmInput: in, linkDue: in.NewLink.Due}
-	p.Fields.Recreated, p.out.checkpoint.published = in.NewLink.Recreated, in.NewLink.Checkpointed
+	p.Fields.Recreated, p.out.shadowDigest.published = in.NewLink.Recreated, in.NewLink.DigestPublished
 	if p.linkDue != LinkNotDue {
 		lifecycle.AdmitLinked(p.Planner) // the link then has its final exemption, and is published only once
 	}
@@ -81,7 +81,7 @@ func unfollowIfGone(p *plan.Planner) bool {
 // discardStaleShadow drops a record's field shadows, and its open field write, if they date from
 // before the store was restored from a backup. A lost, a damaged and a stale store then recover in
 // the same way: the record has a link but no shadow (generation 0), and each field that differs from
-// the pact is decided by the record's checkpoint and the system's history.
+// the pact is decided by the record's shadow digest and the system's history.
 func discardStaleShadow(p *Planners) {
 	if p.IsRebuilding() || p.Shadow.Generation >= p.Self.Generation {
 		return
@@ -235,8 +235,8 @@ func releaseIfReinserted(p *confirmation) bool {
 
 // confirmWrites finds out which of the agent's writes the read shows, and passes it through the gate.
 func confirmWrites(p *confirmation) Mode {
-	p.out.checkpoint.before = fieldStates(p.Planner) // no later stage changes the binding's fields
-	if p.Shadow.State().IsOutOfScope() {             // its write may have been suspended
+	p.out.shadowDigest.before = fieldStates(p.Planner) // no later stage changes the binding's fields
+	if p.Shadow.State().IsOutOfScope() {               // its write may have been suspended
 		p.ResumeWrite()
 	}
 	ownAccount, wait := plan.Attribute(p.Fields)
@@ -252,12 +252,12 @@ func confirmWrites(p *confirmation) Mode {
 	} else {
 		confirmSilently(p, p.OpenWrite())
 	}
-	p.out.checkpoint.needed = p.out.checkpoint.needed || wasExempt != p.Shadow.Exempt // the link register has that flag
-	if p.linkDue == CheckpointDue {
-		emitFirstCheckpoint(p.Planner)
-		p.linkDue, p.out.checkpoint.published = LinkNotDue, true
-		p.out.checkpoint.needed = p.out.checkpoint.needed && !p.KeepsPosition(p.System) // a plain link has nothing else that could change
-		p.out.checkpoint.before = fieldStates(p.Planner)
+	p.out.shadowDigest.needed = p.out.shadowDigest.needed || wasExempt != p.Shadow.Exempt // the link register has that flag
+	if p.linkDue == ShadowDigestDue {
+		emitFirstShadowDigest(p.Planner)
+		p.linkDue, p.out.shadowDigest.published = LinkNotDue, true
+		p.out.shadowDigest.needed = p.out.shadowDigest.needed && !p.KeepsPosition(p.System) // a plain link has nothing else that could change
+		p.out.shadowDigest.before = fieldStates(p.Planner)
 	}
 	scope := lifecycle.UpdateScope(p.Fields, admission, p.OpenWrite())
 	if p.out.reentered = scope == lifecycle.Reentered; scope == lifecycle.Excluded {
@@ -283,9 +283,9 @@ func confirmAdmitted(p *confirmation, in *plan.Intent) {
 	if plan.ReplayForgottenWrites(p.Fields, in); in == nil || in.AwaitsDriver() {
 		return
 	}
-	needed := needsCheckpoint(p.Planner, in)
+	needed := needsShadowDigest(p.Planner, in)
 	confirmWrite(p, in)
-	p.out.checkpoint.needed = needed && p.OpenWrite() == nil
+	p.out.shadowDigest.needed = needed && p.OpenWrite() == nil
 	if in.Kind == connectors.WriteCreate && p.IsRebuilding() { // the intent is from a backup, and other writes followed
 		plan.ReplayForgottenWrites(p.Fields, nil)
 	}
@@ -326,7 +326,7 @@ func confirmWrite(p *confirmation, in *plan.Intent) {
 	}
 }
 
-// publishDueLink publishes a new link without a checkpoint, unless that is done.
+// publishDueLink publishes a new link without a shadow digest, unless that is done.
 func publishDueLink(p *confirmation) {
 	if p.linkDue != LinkNotDue {
 		p.linkDue = LinkNotDue

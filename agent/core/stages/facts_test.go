@@ -11,19 +11,19 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
-	"github.com/entente-sync/entente/agent/core/lifecycle"
 )
 
 const nowMillis = 1_767_225_600_000
@@ -244,14 +244,14 @@ func (s *facts) finish() {
 }
 
 // snapshotOf stores the registers of key's record, and reads them back.
-func snapshotOf(key crdt.Key, registers []crdt.Register) (s inbox.Snapshot) {
+func snapshotOf(key crdt.Key, registers []crdt.Register) (s localfeed.Snapshot) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		for i := range registers {
-			if _, err := inbox.Put(tx, &registers[i]); err != nil {
+			if _, err := localfeed.Put(tx, &registers[i]); err != nil {
 				return err
 			}
 		}
-		record, err := inbox.OpenRecord(tx, &key)
+		record, err := localfeed.OpenRecord(tx, &key)
 		if err == nil {
 			s, err = record.Snapshot(&key)
 		}
@@ -309,8 +309,8 @@ func unshared(s *facts) {
 
 // sync runs the stages for a read, as package pipeline does.
 func sync(s *facts) {
+	s.FormerLink = s.Local.Adoption
 	if s.Shadow == nil {
-		s.FormerLink = s.Local.Adoption
 		stages.Identify(&stages.IdentifyInput{Planners: s.planners(&stages.Confirmed{}), Local: s.Local})
 		return // the other stages need the facts of the new link
 	}

@@ -23,8 +23,8 @@ type NewLink struct {
 	Linked bool
 	// Due says whether [Confirm] must still publish the link.
 	Due LinkDue
-	// Checkpointed is true if the link has been published with a first checkpoint.
-	Checkpointed bool
+	// DigestPublished is true if the link has been published with a first shadow digest.
+	DigestPublished bool
 	// Existing is as in [plan.LocalFacts].
 	Existing bool
 	// Inherited is true if the record has taken over the link of a missing record with the same natural key.
@@ -42,10 +42,10 @@ type LinkDue uint8
 const (
 	// LinkNotDue means that the link is published already.
 	LinkNotDue LinkDue = iota
-	// PlainLinkDue means that the link is to be published without a checkpoint.
+	// PlainLinkDue means that the link is to be published without a shadow digest.
 	PlainLinkDue
-	// CheckpointDue means that the link is to be published with a first checkpoint, if the read confirms the record's create.
-	CheckpointDue
+	// ShadowDigestDue means that the link is to be published with a first shadow digest, if the read confirms the record's create.
+	ShadowDigestDue
 )
 
 // Identify decides about a local record that has no link. The record may be the result of the agent's own create, a record that the
@@ -204,7 +204,7 @@ func admit(p *IdentifyInput) NewLink {
 		return NewLink{}
 	}
 	share(p)
-	return NewLink{Linked: true, Checkpointed: true}
+	return NewLink{Linked: true, DigestPublished: true}
 }
 
 // claimOf returns the evidence that the record belongs to the pact. id and keyMatch are the results of Candidate.

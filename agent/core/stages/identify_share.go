@@ -81,7 +81,7 @@ func share(p *IdentifyInput) {
 	plan.ExpandSets(p.Fields)
 	plan.Share(p.Fields)
 	p.Do(plan.IndexShared)
-	emitFirstCheckpoint(p.Planner)
+	emitFirstShadowDigest(p.Planner)
 	markBackfill(p)
 	if p.Sys.ShareNumber && (p.Local.Existing || p.Sys.HasTickets()) { // another site may link it by its number, or name it in the copy
 		key, number := plan.NumberOf(p.Planner)

@@ -40,7 +40,7 @@ func Write(p *WriteInput) {
 	}
 	plan.ReportNegative(p.Fields)
 	updateKept(p.Fields)
-	saveCheckpoint(p.Planners, p.Confirmed.checkpoint)
+	saveShadowDigest(p.Planners, p.Confirmed.shadowDigest)
 }
 
 // startWrite starts the first write that the record needs. Fields usually go before comments and files.

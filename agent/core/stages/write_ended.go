@@ -105,8 +105,8 @@ func succeed(p *CallInput, e *event.Written, in *plan.Intent) (due LinkDue) {
 	case e.Record == nil:
 	case p.Sys.Capabilities.History || p.Rec.Deleted || in.MayExist || p.Call.Relinks:
 		due = PlainLinkDue
-	default: // without a history the link needs a checkpoint, and a first link can carry that in the same op
-		due = CheckpointDue
+	default: // without a history the link needs a shadow digest, and a first link can carry that in the same op
+		due = ShadowDigestDue
 	}
 	in.Key = e.Receipt.Key
 	p.Do(plan.LinkCreated{Intent: in, Key: in.Key, PublishLater: due != LinkNotDue})

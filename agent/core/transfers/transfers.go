@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -34,7 +34,7 @@ func ScheduleTransfers(t *txn.Txn, system string) error {
 	if st, err := waits.LoadSystemState(t.Tx, queueName); err != nil || st.Items == 0 || t.PactOf(system) == nil {
 		return err
 	}
-	if feed, err := inbox.GetFeed(t.Tx, t.PactOf(system).Name); err != nil || !feed.HeadKnown() {
+	if feed, err := localfeed.GetFeed(t.Tx, t.PactOf(system).Name); err != nil || !feed.HeadKnown() {
 		return err
 	}
 	for range waits.MaxStartsPerStep {
@@ -313,7 +313,7 @@ func locateShared(t *txn.Txn, system string, rule model.CollectionRule, parent, 
 	if err != nil {
 		return at, false, err
 	}
-	sh, linked, err := inbox.Shadow(t.Tx, system, id)
+	sh, linked, err := localfeed.Shadow(t.Tx, system, id)
 	if err != nil || !linked || sh.State() != shadow.Synced {
 		return at, false, err
 	}

@@ -49,7 +49,7 @@ func (t *Txn) CollectForPreview(op *crdt.Op) error {
 	return err
 }
 
-// CollectedOps returns the ops that a preview would publish, without checkpoints.
+// CollectedOps returns the ops that a preview would publish, without shadow digests.
 func (t *Txn) CollectedOps() []crdt.Op { return t.emitted }
 
 // overlayTx is a transaction that reads through to base and keeps its writes in memory.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -25,7 +25,7 @@ type registerCache struct {
 type cachedRecord struct {
 	key                     crdt.Key      // without a field
 	next                    *cachedRecord // with the same ID, but another type or pact
-	received                inbox.Record
+	received                localfeed.Record
 	pending                 []*outbox.Entry
 	numAppended             int // the last ops of pending are from this step
 	hasReceived, hasPending bool
@@ -64,17 +64,17 @@ func (t *Txn) Outbox(name crdt.Pact) (o *outbox.Outbox, err error) {
 	return c.outbox, err
 }
 
-// ReceivedRecord returns key's record in the inbox.
-func ReceivedRecord(t *Txn, key *crdt.Key) (r inbox.Record, err error) {
+// ReceivedRecord returns key's record in the local feed.
+func ReceivedRecord(t *Txn, key *crdt.Key) (r localfeed.Record, err error) {
 	c := t.registers.of(key)
 	if !c.hasReceived {
-		c.received, err = inbox.OpenRecord(t.Tx, key)
+		c.received, err = localfeed.OpenRecord(t.Tx, key)
 		c.hasReceived = err == nil
 	}
 	return c.received, err
 }
 
-// ReceivedRegister returns the result of [inbox.Register].
+// ReceivedRegister returns the result of [localfeed.Register].
 func ReceivedRegister(t *Txn, key crdt.Key) (r crdt.Register, err error) {
 	received, err := ReceivedRecord(t, &key)
 	if err == nil {
@@ -103,7 +103,7 @@ func DesiredID(t *Txn, key crdt.Key) (crdt.OpID, error) {
 }
 
 // findDesired returns the ID of a register's newest op, and that op if it is in the outbox and not yet
-// in the inbox. It leaves the register's record in t.registers.last.
+// in the local feed. It leaves the register's record in t.registers.last.
 func findDesired(t *Txn, key *crdt.Key) (id crdt.OpID, pending *crdt.Op, err error) {
 	received, err := ReceivedRecord(t, key)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -76,13 +76,13 @@ func (t *Txn) BaseCovers(base crdt.Base, r *crdt.Register) (bool, error) {
 	if base.HasSeen(r, nil) { // the lineage only adds to that
 		return true, nil
 	}
-	f, err := inbox.GetFeed(t.Tx, r.Op.Key.Pact)
+	f, err := localfeed.GetFeed(t.Tx, r.Op.Key.Pact)
 	return base.HasSeen(r, f.Lineage), err
 }
 
 // Cursor returns the position from which to subscribe to a pact's feed.
 func Cursor(tx store.Tx, name crdt.Pact) (crdt.Position, error) {
-	f, err := inbox.GetFeed(tx, name)
+	f, err := localfeed.GetFeed(tx, name)
 	return f.Cursor(), err
 }
 
@@ -90,7 +90,7 @@ func Cursor(tx store.Tx, name crdt.Pact) (crdt.Position, error) {
 // unknown record that the agent's account created be treated as new: the store may be an old
 // backup, and the feed may still deliver the record's link.
 func (t *Txn) FeedCaughtUp(name crdt.Pact) (bool, error) {
-	f, err := inbox.GetFeed(t.Tx, name)
+	f, err := localfeed.GetFeed(t.Tx, name)
 	return f.Offset >= f.Head, err
 }
 
@@ -98,7 +98,7 @@ func (t *Txn) FeedCaughtUp(name crdt.Pact) (bool, error) {
 // in the feed and this agent's pending ops. own reports whether there are pending ops. r is zero if
 // the register is unwritten.
 func Desired(tx store.Tx, key crdt.Key) (r crdt.Register, own bool, err error) {
-	if r, err = inbox.Register(tx, key); err != nil {
+	if r, err = localfeed.Register(tx, key); err != nil {
 		return r, false, err
 	}
 	pending, err := outbox.Pending(tx, key)
@@ -133,7 +133,7 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 	if err != nil {
 		return nil, err
 	}
-	children, err := inbox.Children(tx, p.Name, id)
+	children, err := localfeed.Children(tx, p.Name, id)
 	if err != nil {
 		return nil, err
 	}

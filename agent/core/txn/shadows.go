@@ -3,7 +3,7 @@ package txn
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -30,7 +30,7 @@ func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error
 // openCopy sets t.lastCopy.
 func openCopy(t *Txn, system string, id crdt.RecordID) (err error) {
 	if !t.lastCopy.Is(system, id) {
-		t.lastCopy, err = inbox.OpenCopy(t.Tx, system, id)
+		t.lastCopy, err = localfeed.OpenCopy(t.Tx, system, id)
 	}
 	return err
 }
@@ -54,7 +54,7 @@ func (t *Txn) LinkShadow(system string, r *shadow.Record) error {
 		if err := shadow.SetRecordType(t.Tx, system, p.Name, p.Record); err != nil {
 			return err
 		}
-		t.lastCopy = inbox.Copy{} // the type decides which row has the shadow
+		t.lastCopy = localfeed.Copy{} // the type decides which row has the shadow
 	}
 	t.MarkShadowDirty(system, r)
 	return t.Err()

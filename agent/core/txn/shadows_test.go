@@ -6,7 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
@@ -38,7 +38,7 @@ func TestChangedShadowUpdatesItsIndex(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		tx = table.BufferOf(tx)
 		id, step := crdt.RecordID{1}, New(tx, nil, 0)
-		if err := inbox.PutShadow(tx, "tracker", &shadow.Record{ID: id, Key: "12"}); err != nil {
+		if err := localfeed.PutShadow(tx, "tracker", &shadow.Record{ID: id, Key: "12"}); err != nil {
 			return err
 		}
 		sh, err := step.LoadShadow("tracker", id)

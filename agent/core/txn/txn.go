@@ -17,8 +17,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -31,8 +31,8 @@ type Txn struct {
 	Tx       store.Tx
 	plan.Env // call SaveIdentity after changing Self
 
-	changedShadows []inbox.Copy // may have duplicates
-	lastCopy       inbox.Copy   // the rules ask for one shadow many times
+	changedShadows []localfeed.Copy // may have duplicates
+	lastCopy       localfeed.Copy   // the rules ask for one shadow many times
 	registers      registerCache
 	disclosed      disclosedKeys
 

@@ -3,7 +3,7 @@ package txn
 import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -14,7 +14,7 @@ type disclosedKeys struct {
 	ops     []crdt.Op
 }
 
-// Keys returns the keyring, together with the value keys in the inbox. Use it to open the registers of
+// Keys returns the keyring, together with the value keys in the local feed. Use it to open the registers of
 // records, which may be older than this site's membership.
 func Keys(t *Txn) *keyring.Keyring {
 	if t.disclosed.keyring == nil {
@@ -30,7 +30,7 @@ func Keys(t *Txn) *keyring.Keyring {
 	return t.disclosed.keyring
 }
 
-// ForgetValueKeys must be called after a [crdt.ValueKeysField] has changed in the inbox.
+// ForgetValueKeys must be called after a [crdt.ValueKeysField] has changed in the local feed.
 func ForgetValueKeys(t *Txn) { t.disclosed.record = crdt.Key{} }
 
 // StoredKeys is like [Keys] outside a step. The result is safe for concurrent use.
@@ -41,13 +41,13 @@ func StoredKeys(s store.Store, keys *keyring.Keyring) *keyring.Keyring {
 }
 
 func valueKeysOf(tx store.Tx, record crdt.Key) ([]crdt.Op, error) {
-	names, err := inbox.FieldsOf(tx, record, crdt.Field.IsValueKeys)
+	names, err := localfeed.FieldsOf(tx, record, crdt.Field.IsValueKeys)
 	if err != nil {
 		return nil, err
 	}
 	ops := make([]crdt.Op, len(names))
 	for i, name := range names {
-		r, err := inbox.Register(tx, record.Sibling(name))
+		r, err := localfeed.Register(tx, record.Sibling(name))
 		if err != nil {
 			return nil, err
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -124,7 +124,7 @@ func (r Shadows) WithoutPendingDelete(keys []connectors.Key) (rest []connectors.
 // SampleKeys implements systemio.Shadows.
 func (r Shadows) SampleKeys() (keys []connectors.Key, err error) {
 	err = r.Engine.View(func(tx store.Tx) error {
-		keys, err = inbox.SampleKeys(tx, r.System, model.SampleSize)
+		keys, err = localfeed.SampleKeys(tx, r.System, model.SampleSize)
 		return err
 	})
 	return keys, err

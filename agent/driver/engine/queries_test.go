@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -17,21 +17,21 @@ import (
 func TestPendingReturnsConsecutiveOps(t *testing.T) {
 	r := readerWithOutbox(t, 6, 3)
 	after, ops, next, err := r.Pending("tickets", 0, 10, 1<<20)
-	if err != nil || !after.IsZero() || seqs(ops) != "12" || next != inbox.PageSize+2 {
+	if err != nil || !after.IsZero() || seqs(ops) != "12" || next != localfeed.PageSize+2 {
 		t.Errorf("before the acknowledged op: after %v, %s, next %d, %v", after, seqs(ops), next, err)
 	}
 	after, ops, next, err = r.Pending("tickets", next, 2, 1<<20)
-	if err != nil || after.Seq != 3 || seqs(ops) != "45" || next != inbox.PageSize+5 {
+	if err != nil || after.Seq != 3 || seqs(ops) != "45" || next != localfeed.PageSize+5 {
 		t.Errorf("after the acknowledged op: after %v, %s, next %d, %v", after, seqs(ops), next, err)
 	}
-	if _, ops, next, err = r.Pending("tickets", next, 10, 1); err != nil || seqs(ops) != "6" || next != inbox.PageSize+6 {
+	if _, ops, next, err = r.Pending("tickets", next, 10, 1); err != nil || seqs(ops) != "6" || next != localfeed.PageSize+6 {
 		t.Errorf("with a limit of 1 byte: %s, next %d, %v", seqs(ops), next, err)
 	}
 	if _, ops, _, err = r.Pending("tickets", next, 10, 1<<20); err != nil || len(ops) != 0 {
 		t.Errorf("at the end: %s, %v", seqs(ops), err)
 	}
 	tinyLimit := wire.OpBytes(&crdt.Op{}) // less than any op
-	if _, ops, _, err = r.Pending("tickets", inbox.PageSize+3, 10, tinyLimit); err != nil || seqs(ops) != "4" {
+	if _, ops, _, err = r.Pending("tickets", localfeed.PageSize+3, 10, tinyLimit); err != nil || seqs(ops) != "4" {
 		t.Errorf("bytes: %s, %v", seqs(ops), err)
 	}
 }
@@ -88,7 +88,7 @@ func TestPendingNoticesChangesBetweenCalls(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return o.Drop(inbox.PageSize + 1)
+		return o.Drop(localfeed.PageSize + 1)
 	}
 	for name, c := range map[string]struct {
 		sentBefore int // and then rewound

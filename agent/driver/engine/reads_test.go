@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -35,7 +35,9 @@ func newReadingEngine(t *testing.T, d *faultyStore, read func(connectors.Key)) *
 			read(r.Key)
 		}
 	})
-	caughtUp := func(tx store.Tx) error { return inbox.PutFeed(tx, "helpdesk", inbox.Feed{Epoch: 1, CaughtUp: true}) }
+	caughtUp := func(tx store.Tx) error {
+		return localfeed.PutFeed(tx, "helpdesk", localfeed.Feed{Epoch: 1, CaughtUp: true})
+	}
 	if err := errors.Join(e.Step(opened), d.Store.Update(caughtUp)); err != nil {
 		t.Fatal(err)
 	}

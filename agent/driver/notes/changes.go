@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -27,7 +27,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// The note of a binding's on_change belongs to the op that set the field. The op is in the inbox, and names the note's
+// The note of a binding's on_change belongs to the op that set the field. The op is in the local feed, and names the note's
 // mark, so the note needs no stored event: after a crash, a scan of the records finds those that are missing.
 
 // rebuildTime is how long before the writer first saw a rule its changes count. A rebuilt store has no
@@ -74,7 +74,7 @@ func (w *Writer) enqueueIfChanged(tx store.Tx, id crdt.RecordID) error {
 	if len(w.config.OnChange) == 0 {
 		return nil
 	}
-	sh, linked, err := inbox.Shadow(tx, w.config.System, id)
+	sh, linked, err := localfeed.Shadow(tx, w.config.System, id)
 	if err != nil || !linked {
 		return err
 	}

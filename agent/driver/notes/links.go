@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -67,7 +67,7 @@ func (p *planner) planLinks(tx store.Tx, it item) (*task, error) {
 	if !p.binding.Notes().Links {
 		return nil, nil
 	}
-	sh, linked, err := inbox.Shadow(tx, p.config.System, it.record)
+	sh, linked, err := localfeed.Shadow(tx, p.config.System, it.record)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -107,7 +107,7 @@ func (w *Writer) HandleFeedBatch(e *event.FeedBatch) {
 		_, _, isNumber := key.Field.NumberOf()
 		_, _, isLink := key.Field.LinkOf()
 		switch {
-		case key.IsHead():
+		case key.IsAttestation():
 			w.CheckRefusals()
 		case key.Type != w.config.Pact.Record:
 		case isNumber, isLink, links.IsAbsence(key.Field):
@@ -385,7 +385,7 @@ func (w *Writer) scanEdits(tx store.Tx, only crdt.RecordID) error {
 		w.enqueueRecord(only, kindConflicts, kindRemoteHolds)
 		return nil
 	}
-	return inbox.ScanConflicts(tx, w.config.Pact.Name, func(r crdt.Register) error {
+	return localfeed.ScanConflicts(tx, w.config.Pact.Name, func(r crdt.Register) error {
 		if r.Op.Key.Type != w.config.Pact.Record {
 			return nil
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -95,7 +95,7 @@ func (p *planner) planEnded(tx store.Tx, sh *shadow.Record, c *reports.Counterpa
 
 // planStopped returns the note for a record that no longer satisfies the binding's match.
 func (p *planner) planStopped(tx store.Tx, sh *shadow.Record) (*task, error) {
-	link, err := inbox.Register(tx, p.keyOf(sh.ID).Sibling(crdt.LinkField(p.config.Site, p.config.System)))
+	link, err := localfeed.Register(tx, p.keyOf(sh.ID).Sibling(crdt.LinkField(p.config.Site, p.config.System)))
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -33,7 +33,7 @@ func (p *planner) planUnapplied(tx store.Tx, it item) (*task, error) {
 	}
 	for i := range holds {
 		h := &holds[i]
-		r, err := inbox.Register(tx, p.keyOf(sh.ID).Sibling(h.Field))
+		r, err := localfeed.Register(tx, p.keyOf(sh.ID).Sibling(h.Field))
 		if err != nil {
 			return nil, err
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -176,7 +176,7 @@ func (p *planner) ready(tx store.Tx) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	feed, err := inbox.GetFeed(tx, p.config.Pact.Name)
+	feed, err := localfeed.GetFeed(tx, p.config.Pact.Name)
 	return !paused && feed.Ready() && p.schema != nil, err
 }
 
@@ -267,7 +267,7 @@ func (p *planner) ifPending(tx store.Tx, t *task) (*task, error) {
 
 // synced returns the shadow of a record, or nil if it is not linked, not synced or held as a whole.
 func (p *planner) synced(tx store.Tx, record crdt.RecordID) (*shadow.Record, error) {
-	sh, linked, err := inbox.Shadow(tx, p.config.System, record)
+	sh, linked, err := localfeed.Shadow(tx, p.config.System, record)
 	if err != nil {
 		return nil, err
 	}

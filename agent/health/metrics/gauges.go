@@ -105,7 +105,7 @@ func pactSamples(p *adminv1.PactStatus) []sample {
 		{"feed_alarms", float64(len(p.Alarms)), "Findings that the hub withholds changes or shows members different histories."},
 		{
 			"head_matched_timestamp_seconds", oldestMatch(p),
-			"Time of the last matching head of the partner for which that is longest ago, or 0. It does not advance in an idle pact.",
+			"Time of the last matching attestation of the partner for which that is longest ago, or 0. It does not advance in an idle pact.",
 		},
 		{"inbox_bytes", inboxBytes(p), "Size of the current versions that the agent has received from the hub, including its own."},
 		{"outbox_ops", float64(p.Outbox), "Local ops that the feed does not include yet."},
@@ -244,7 +244,7 @@ func collectConnection(out sink, c *adminv1.ConnectionStatus) {
 
 func oldestMatch(p *adminv1.PactStatus) float64 {
 	var oldest int64
-	for i, partner := range p.PartnerHeads {
+	for i, partner := range p.PartnerAttestations {
 		if at := partner.Matched.GetSeconds(); i == 0 || at < oldest {
 			oldest = at
 		}

@@ -212,10 +212,10 @@ func (k *Keyring) cipherFor(op *crdt.Op, id []byte) (*seal.Cipher, error) {
 }
 
 // isPlain reports whether the values of a register are not encrypted. The loser inside a conflict
-// record is an op with an envelope of its own. A head has only digests of what the hub stores, and
+// record is an op with an envelope of its own. An attestation has only digests of what the hub stores, and
 // must be readable by a member to which the hub shows other keys.
 func (k *Keyring) isPlain(key crdt.Key) bool {
-	return key.Field == crdt.FieldLifecycle || key.Field.IsConflict() || key.Field.IsErasure() || key.IsHead() || key.Field.IsUnshared() || !k.Encrypts(key.Pact)
+	return key.Field == crdt.FieldLifecycle || key.Field.IsConflict() || key.Field.IsErasure() || key.IsAttestation() || key.Field.IsUnshared() || !k.Encrypts(key.Pact)
 }
 
 // currentCipher returns the cipher for new values of an encrypted pact, or ErrKeyMissing.

@@ -37,12 +37,12 @@ import (
 
 // Defaults of Config.
 const (
-	DefaultJournalRetention = 30 * 24 * time.Hour
-	DefaultHeadInterval     = 30 * time.Second
-	DefaultJournalBytes     = 1 << 30
-	DefaultSpoolBytes       = 1 << 30
-	DefaultPoll             = systemio.PollDefault
-	DefaultConcurrency      = 8
+	DefaultJournalRetention    = 30 * 24 * time.Hour
+	DefaultAttestationInterval = 30 * time.Second
+	DefaultJournalBytes        = 1 << 30
+	DefaultSpoolBytes          = 1 << 30
+	DefaultPoll                = systemio.PollDefault
+	DefaultConcurrency         = 8
 	// DefaultAmbiguousWait is twice the usual timeout of a gateway or load balancer.
 	DefaultAmbiguousWait = 2 * time.Minute
 	// IdlePollFactor times System.Poll is the default of System.IdlePoll.
@@ -99,8 +99,8 @@ type Config struct {
 	JournalRetention time.Duration
 	// JournalBytes is the size above which the journal loses its oldest entries; 0 means 1 GiB.
 	JournalBytes int64
-	// HeadInterval is the least time between two heads of a pact; 0 means 30 seconds.
-	HeadInterval time.Duration
+	// AttestationInterval is the least time between two attestations of a pact; 0 means 30 seconds.
+	AttestationInterval time.Duration
 
 	// SpoolBytes limits the disk space for attachments in transit; 0 means 1 GiB.
 	SpoolBytes int64
@@ -195,7 +195,7 @@ func (c *Config) SetDefaults() {
 	c.SpaceCheckInterval = cmp.Or(c.SpaceCheckInterval, time.Second)
 	c.LoadWait = cmp.Or(c.LoadWait, 5*time.Second)
 	c.ProbeInterval = cmp.Or(c.ProbeInterval, time.Minute)
-	c.HeadInterval = cmp.Or(c.HeadInterval, DefaultHeadInterval)
+	c.AttestationInterval = cmp.Or(c.AttestationInterval, DefaultAttestationInterval)
 	c.SpoolBytes, c.JournalRetention = cmp.Or(c.SpoolBytes, DefaultSpoolBytes), cmp.Or(c.JournalRetention, DefaultJournalRetention)
 }
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -32,7 +32,7 @@ func TestPreviewFindsALinkedRecordInALargeSystem(t *testing.T) {
 	number := "T-" + string(last)
 	f.system.Object = withoutResolver{f, system.ConnectorOf("sync")}
 	if err := f.env.Store.Update(func(tx store.Tx) error {
-		return inbox.PutShadow(tx, "desk", &shadow.Record{ID: crdt.RecordID{1}, Key: last, Number: number})
+		return localfeed.PutShadow(tx, "desk", &shadow.Record{ID: crdt.RecordID{1}, Key: last, Number: number})
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -41,7 +41,7 @@ func (f *fixture) addShadow(triggers ...shadow.Trigger) {
 			f.t.Fatal(err)
 		}
 	}
-	if err := f.env.Store.Update(func(tx store.Tx) error { return inbox.PutShadow(tx, "desk", sh) }); err != nil {
+	if err := f.env.Store.Update(func(tx store.Tx) error { return localfeed.PutShadow(tx, "desk", sh) }); err != nil {
 		f.t.Fatal(err)
 	}
 }
@@ -147,7 +147,7 @@ func TestPreviewOfAReceivedRecordThatDoesNotMatch(t *testing.T) {
 		f.activate(strings.Replace(document, "fields:", "match: 'false'\nfields:", 1))
 		f.system.Object = oneRecord{fixture: f, record: connectors.Record{Key: "1"}}
 		sh := &shadow.Record{ID: crdt.RecordID{1}, Key: "1", Exempt: received}
-		if err := f.env.Store.Update(func(tx store.Tx) error { return inbox.PutShadow(tx, "desk", sh) }); err != nil {
+		if err := f.env.Store.Update(func(tx store.Tx) error { return localfeed.PutShadow(tx, "desk", sh) }); err != nil {
 			t.Fatal(err)
 		}
 		resp, err := f.previewOf(t.Context(), f.edit(nil).Source, "")

@@ -5,10 +5,10 @@
 //
 // An op is immutable once it has a sequence number, because the hub may already have it under that
 // ID. To change an op, the agent reissues it as a new op at the end. It is signed later in the same
-// transaction, by [Outbox.SignNew]. The signed batches are in the log of package inbox, where they stay when the feed
+// transaction, by [Outbox.SignNew]. The signed batches are in the log of package localfeed, where they stay when the feed
 // has returned them.
 //
-// Within agent, it may import inbox, store and table.
+// Within agent, it may import localfeed, store and table.
 package outbox
 
 import (
@@ -18,7 +18,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -114,7 +114,7 @@ func (o *Outbox) Append(e *Entry) error {
 		return err
 	}
 	s.Next, s.Len, s.Author, s.Seq, s.Last = e.Position+1, s.Len+1, op.Author, op.Seq, op.ID()
-	record, err := inbox.OpenRecord(o.tx, &op.Key)
+	record, err := localfeed.OpenRecord(o.tx, &op.Key)
 	if err != nil {
 		return err
 	}
@@ -142,11 +142,11 @@ func (o *Outbox) SignNew(sign func([]*Entry) (expectEcho bool, err error)) error
 			return err
 		}
 		ops := lists.Map(left, func(e *Entry) *crdt.Op { return &e.Op })
-		if err := inbox.PutOwnBatch(o.tx, o.pact, number, ops); err != nil {
+		if err := localfeed.PutOwnBatch(o.tx, o.pact, number, ops); err != nil {
 			return err
 		}
 		if expectEcho && len(left) == len(entries) {
-			if err := inbox.ExpectEcho(o.tx, number, ops); err != nil {
+			if err := localfeed.ExpectEcho(o.tx, number, ops); err != nil {
 				return err
 			}
 		}
@@ -161,7 +161,7 @@ func (o *Outbox) SignNew(sign func([]*Entry) (expectEcho bool, err error)) error
 
 // Echo stores the leading registers from the feed without reading their records, and returns their number, if they are
 // exactly one batch that expects that. Otherwise it returns 0.
-func (o *Outbox) Echo(to *inbox.Receiver, registers []crdt.Register) (int, error) {
+func (o *Outbox) Echo(to *localfeed.Receiver, registers []crdt.Register) (int, error) {
 	first := &registers[0]
 	position, err := o.locate(first.Op.ID())
 	if position == 0 || position%pageSize != 0 || position < o.state.appliedFrom {
@@ -219,7 +219,7 @@ func (o *Outbox) PeekAll(key *crdt.Key) ([]*Entry, error) {
 	if o.state.Len == 0 {
 		return nil, nil
 	}
-	record, err := inbox.OpenRecord(o.tx, key)
+	record, err := localfeed.OpenRecord(o.tx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -372,13 +372,13 @@ func (o *Outbox) ResetAcks() (err error) {
 	return o.stateRow.Save()
 }
 
-// PruneLog calls [inbox.Prune], and keeps the ops that are in the outbox.
+// PruneLog calls [localfeed.Prune], and keeps the ops that are in the outbox.
 func PruneLog(tx store.Tx, name crdt.Pact) (more bool, err error) {
 	o, err := Open(tx, name)
 	if err != nil {
 		return false, err
 	}
-	return inbox.Prune(tx, name, func(op *crdt.Op) (bool, error) {
+	return localfeed.Prune(tx, name, func(op *crdt.Op) (bool, error) {
 		e, err := o.Peek(op.ID())
 		return e != nil, err
 	})

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/storetest"
 	"github.com/entente-sync/entente/proto/platform/lists"
 
@@ -283,14 +283,14 @@ func signAll(expectEcho bool) func([]*Entry) (bool, error) {
 	}
 }
 
-// inboxState is everything that the echo of an op changes.
-type inboxState struct {
+// localFeedState is everything that the echo of an op changes.
+type localFeedState struct {
 	Registers []crdt.Register
-	Buckets   [inbox.NumBuckets]inbox.Bucket
+	Buckets   [localfeed.NumBuckets]localfeed.Bucket
 	Bytes     [2]int64
 }
 
-// The inbox is the same whether the agent's batches return as a whole or op by op, also if a partner's ops come between.
+// The local feed is the same whether the agent's batches return as a whole or op by op, also if a partner's ops come between.
 func TestEchoEqualsReceivingEachOp(t *testing.T) {
 	echoes := 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -306,8 +306,8 @@ func TestEchoEqualsReceivingEachOp(t *testing.T) {
 	}
 }
 
-// runEchoScript appends, signs and delivers ops as script says. It returns the inbox, and the number of whole echoes.
-func runEchoScript(t *rapid.T, script []int, expectEcho bool) (state inboxState, echoes int) {
+// runEchoScript appends, signs and delivers ops as script says. It returns the local feed, and the number of whole echoes.
+func runEchoScript(t *rapid.T, script []int, expectEcho bool) (state localFeedState, echoes int) {
 	check := func(err error) {
 		if err != nil {
 			t.Fatal(err)
@@ -316,7 +316,7 @@ func runEchoScript(t *rapid.T, script []int, expectEcho bool) (state inboxState,
 	check(store.NewMemory().Update(func(raw store.Tx) error {
 		tx, head, sent := table.BufferOf(raw), crdt.Offset(0), uint64(0)
 		deliver := func(ops []crdt.Op) {
-			to, err := inbox.NewReceiver(tx, "ops")
+			to, err := localfeed.NewReceiver(tx, "ops")
 			check(err)
 			registers := lists.Map(ops, func(o crdt.Op) crdt.Register {
 				head++
@@ -325,7 +325,7 @@ func runEchoScript(t *rapid.T, script []int, expectEcho bool) (state inboxState,
 			for len(registers) > 0 {
 				n, err := open(tx).Echo(to, registers)
 				if check(err); n == 0 {
-					record, err := inbox.OpenRecord(tx, &registers[0].Op.Key)
+					record, err := localfeed.OpenRecord(tx, &registers[0].Op.Key)
 					check(err)
 					e, _, err := Find(tx, "ops", registers[0].Op.ID())
 					check(err)
@@ -359,16 +359,16 @@ func runEchoScript(t *rapid.T, script []int, expectEcho bool) (state inboxState,
 			check(tx.Flush())
 			tx = table.BufferOf(raw)
 		}
-		check(inbox.ScanSigned(tx, "ops", nil, func(_ []byte, r crdt.Register) error {
+		check(localfeed.ScanSigned(tx, "ops", nil, func(_ []byte, r crdt.Register) error {
 			r.Op.Batch = nil
 			state.Registers = append(state.Registers, r)
 			return nil
 		}))
 		slices.SortFunc(state.Registers, func(a, b crdt.Register) int { return a.Op.Key.Compare(b.Op.Key) })
-		usage, err := inbox.GetUsage(tx, "ops")
+		usage, err := localfeed.GetUsage(tx, "ops")
 		check(err)
 		state.Bytes = [2]int64{usage.Of("acme").Bytes, usage.Of("globex").Bytes}
-		state.Buckets, err = inbox.Buckets(tx, "ops")
+		state.Buckets, err = localfeed.Buckets(tx, "ops")
 		return err
 	}))
 	return state, echoes

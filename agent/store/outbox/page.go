@@ -5,14 +5,14 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // pageSize is the number of positions that belong to one page.
-const pageSize = inbox.PageSize
+const pageSize = localfeed.PageSize
 
 // page holds the entries of one signed batch. Their positions have the same quotient by pageSize, which is the number of both
 // the page and the batch. An empty page stays until all earlier ones are gone, so that pages can be searched by op.
@@ -93,7 +93,7 @@ func (o *Outbox) entriesOf(number uint64) ([]*Entry, error) {
 		return nil, err
 	}
 	if p.entries == nil {
-		ops, err := inbox.OwnBatch(o.tx, o.pact, number)
+		ops, err := localfeed.OwnBatch(o.tx, o.pact, number)
 		if err != nil {
 			return nil, err
 		}
@@ -128,7 +128,7 @@ func (o *Outbox) addToPage(e *Entry) (err error) {
 		if o.page, err = pageRow(o.pact, o.pageNumber).NewCell(o.tx); err != nil {
 			return err
 		}
-		if err := inbox.PutOwnBatch(o.tx, o.pact, o.pageNumber, nil); err != nil { // which saves looking for it
+		if err := localfeed.PutOwnBatch(o.tx, o.pact, o.pageNumber, nil); err != nil { // which saves looking for it
 			return err
 		}
 		p = &page{first: e.Op.ID(), m: &agentv1.OutboxPage{First: table.EncodeOpID(e.Op.ID()), SinceMillis: e.SinceMillis}, packer: new(crdt.Packer)}
@@ -136,7 +136,7 @@ func (o *Outbox) addToPage(e *Entry) (err error) {
 		o.page.Row = p
 	}
 	p.entries = append(p.entries, e)
-	if err := inbox.AddOwnOp(o.tx, o.pageNumber, &e.Op); err != nil {
+	if err := localfeed.AddOwnOp(o.tx, o.pageNumber, &e.Op); err != nil {
 		return err
 	}
 	return o.page.Save()
@@ -237,7 +237,7 @@ func (o *Outbox) remove(position uint64) error {
 		if err != nil {
 			return err
 		}
-		record, err := inbox.OpenRecord(o.tx, &e.Op.Key)
+		record, err := localfeed.OpenRecord(o.tx, &e.Op.Key)
 		if err != nil {
 			return err
 		}

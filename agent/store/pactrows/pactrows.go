@@ -3,7 +3,7 @@
 // Rows are keyed by the name of a pact or a system. Both names can be used again after a pact has
 // ended, so the store also keeps the ID of each pact and the pact of each system.
 //
-// Within agent, it may import store, inbox, journal, shadow, table and wait.
+// Within agent, it may import store, localfeed, journal, shadow, table and wait.
 package pactrows
 
 import (

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -174,7 +174,7 @@ func loadLink(tx store.Tx, system string, key connectors.Key) (_ *shadow.Record,
 	if err != nil {
 		return nil, life, err
 	}
-	sh, linked, err := inbox.Shadow(tx, system, id)
+	sh, linked, err := localfeed.Shadow(tx, system, id)
 	if err != nil || !linked {
 		return nil, life, err
 	}
@@ -182,7 +182,7 @@ func loadLink(tx store.Tx, system string, key connectors.Key) (_ *shadow.Record,
 	if err != nil {
 		return nil, life, err
 	}
-	life, err = inbox.Register(tx, at.Sibling(crdt.FieldLifecycle))
+	life, err = localfeed.Register(tx, at.Sibling(crdt.FieldLifecycle))
 	return sh, life, err
 }
 
@@ -207,7 +207,7 @@ func (r *retirement) cutoffOf(tx store.Tx, at crdt.Key, sh *shadow.Record) (int6
 	if adopted, err := r.lineage.ByKey(sh.Key).Load(tx); err != nil || adopted.Record == sh.Shared() {
 		return adopted.CutoffMillis, err
 	}
-	cutoff, err := inbox.Register(tx, at.Sibling(crdt.CutoffField(r.Site, r.system)))
+	cutoff, err := localfeed.Register(tx, at.Sibling(crdt.CutoffField(r.Site, r.system)))
 	return cutoff.Op.Stamp.Millis(), err
 }
 

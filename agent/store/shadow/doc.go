@@ -2,7 +2,7 @@
 // record and its local key and, for each field, the observed local values and the register version
 // that they represent. The agent detects local edits by comparing a fresh read with the shadow. The
 // functions operate on a [store.Tx] and make no sync decisions. The shadows themselves are in the rows of their
-// records, which package inbox owns.
+// records, which package localfeed owns.
 //
 // Within agent, it may import store and table.
 //

@@ -12,7 +12,7 @@ import (
 )
 
 // Values holds local values by name, in their stored form. Most are only compared with a later read,
-// which needs no decoding. Checkpoints hash the form, so it is canonical and not protobuf: equal values
+// which needs no decoding. ShadowDigests hash the form, so it is canonical and not protobuf: equal values
 // have equal forms. "" stands for a nil Tuple.
 //
 // The form is a 1, followed by each name and its [table.EncodeValue] in the order of the names. Each

@@ -10,7 +10,7 @@ import (
 // The tables of the agent's store, grouped by the package that owns them. Each has a row message, a
 // unique prefix byte, a name for error messages, and the parts of its keys.
 var (
-	// agent/store/inbox
+	// agent/store/localfeed
 	Feeds         = define[agentv1.Feed]('F', "feeds", pact)
 	Records       = definePacked('@', "records", pact, text("type"), record)
 	Batches       = define[agentv1.StoredBatch]('_', "batches", pact, number("batch"))
@@ -119,9 +119,9 @@ var (
 	DisclosureScans = define[agentv1.DisclosureScan]('8', "disclosure scans", pact)
 
 	// agent/core/reports
-	HeadStates   = define[agentv1.HeadState](')', "head states", pact)
-	PartnerHeads = define[agentv1.PartnerHead]('[', "partner heads", pact, text("site"), text("agent"))
-	LostOps      = define[agentv1.LostOp](']', "lost ops", pact, text("type"), record, field)
+	AttestationStates   = define[agentv1.AttestationState](')', "attestation states", pact)
+	PartnerAttestations = define[agentv1.PartnerAttestation]('[', "partner attestations", pact, text("site"), text("agent"))
+	LostOps             = define[agentv1.LostOp](']', "lost ops", pact, text("type"), record, field)
 
 	// agent/driver/notes
 	NoteTasks = define[agentv1.NoteTask]('&', "note tasks", system, record, text("subject"))

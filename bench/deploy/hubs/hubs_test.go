@@ -83,7 +83,7 @@ func (s *site) start(first *hubtest.Cluster, further map[string]*hubtest.Cluster
 	}
 	const poll = 20 * time.Millisecond
 	c := agent.Config{
-		Site: s.name, Name: "main", Dir: s.dir, AdminSocket: filepath.Join(s.dir, "admin.sock"), Recovery: s.recovery, HeadInterval: poll,
+		Site: s.name, Name: "main", Dir: s.dir, AdminSocket: filepath.Join(s.dir, "admin.sock"), Recovery: s.recovery, AttestationInterval: poll,
 		Hub: first.Addresses(), Dial: dialer(first),
 		Systems: []agent.System{{Name: "shop", Object: s.shop.Connector(), Header: header, Poll: poll, IdlePoll: poll}},
 	}
@@ -156,7 +156,7 @@ func (s *site) awaitSync(hub, content string) {
 	s.t.Helper()
 	s.awaitStatus(fmt.Sprintf("%q on hub %q", content, hub), func(status *adminv1.AgentStatus) bool {
 		return s.content() == content && slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool {
-			return p.Pact == "goods" && p.Hub == hub && len(p.PartnerHeads) == 1 && p.PartnerHeads[0].Digest == p.Digest && len(p.Alarms) == 0 && p.Conflicts == 0
+			return p.Pact == "goods" && p.Hub == hub && len(p.PartnerAttestations) == 1 && p.PartnerAttestations[0].Digest == p.Digest && len(p.Alarms) == 0 && p.Conflicts == 0
 		})
 	})
 }

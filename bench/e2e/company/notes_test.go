@@ -80,7 +80,7 @@ func startSites(t *testing.T, sites ...site) []*rig.Company {
 	for i, s := range sites {
 		s.system.Now = time.Now
 		opts := rig.CompanyOptions{Pact: text, Binding: notesBinding + s.binding + "\n", System: s.system, Configure: func(c *agent.Config) {
-			c.Systems[0].Poll, c.HeadInterval = 25*time.Millisecond, cmp.Or(s.heads, c.HeadInterval)
+			c.Systems[0].Poll, c.AttestationInterval = 25*time.Millisecond, cmp.Or(s.heads, c.AttestationInterval)
 		}}
 		if s.noComments {
 			opts.Binding = strings.Replace(opts.Binding, "  comments:", "  # comments:", 1)

@@ -18,8 +18,8 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// fastHeads is the head interval of the tests that wait for summaries.
-const fastHeads = 100 * time.Millisecond
+// fastAttestations is the head interval of the tests that wait for summaries.
+const fastAttestations = 100 * time.Millisecond
 
 // awaitUnapplied waits until the agent lists exactly these changes, each as "partner record field reason".
 func awaitUnapplied(t *testing.T, c *rig.Company, want ...string) {
@@ -98,14 +98,14 @@ func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 		{"NOT_RECEIVED", func(_ *testing.T, c *rig.Company) { c.Stop() }, func(_ *testing.T, c *rig.Company) { c.Run() }},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			all := startSites(t, site{heads: fastHeads}, site{heads: fastHeads}, site{heads: fastHeads})
+			all := startSites(t, site{heads: fastAttestations}, site{heads: fastAttestations}, site{heads: fastAttestations})
 			acme, globex, initech := all[0], all[1], all[2]
 			share(t, "Printer", all...)
 			globex.WaitIdle() // its link follows its copy
 			acme.WaitIdle()
 			rig.Until(t, "globex reports that it has everything", func() bool {
 				p := acme.Status().Pacts[0]
-				return p.PartnerHeads[0].Digest == p.Digest && p.PartnerSummaries[0].Reported != nil
+				return p.PartnerAttestations[0].Digest == p.Digest && p.PartnerSummaries[0].Reported != nil
 			})
 			awaitUnapplied(t, acme) // on a slow machine, that report can still list the first ticket as queued
 			c.cause(t, globex)

@@ -106,7 +106,7 @@ func addReader(l *ledger.Ledger, reader *ledger.Identity) ledger.Entry {
 
 func TestHostileHubHidesAnEdit(t *testing.T) {
 	w := newWorld(t, 1, "")
-	w.headInterval = 50 * time.Millisecond
+	w.attestationInterval = 50 * time.Millisecond
 	acme, globex, hub := w.pairThroughProxy()
 	old := acme.steal().field("Printer", "summary").Op
 	for _, c := range []struct {

@@ -128,7 +128,7 @@ func (s *site) start() {
 	const poll = 25 * time.Millisecond
 	c := agent.Config{
 		Site: s.name, Name: "main", Dir: s.dir, AdminSocket: filepath.Join(s.dir, "admin.sock"), Recovery: s.creds.Recovery,
-		Hub: s.hub, Dial: config.Dialer(s.creds.TLSConfig()), HeadInterval: s.w.headInterval, Log: log, TakeOver: s.takeOver,
+		Hub: s.hub, Dial: config.Dialer(s.creds.TLSConfig()), AttestationInterval: s.w.attestationInterval, Log: log, TakeOver: s.takeOver,
 		Systems: []agent.System{{Name: "desk", Object: s.desk.Connector(), Header: header, Poll: poll, IdlePoll: poll}},
 	}
 	supervisor = agent.NewSupervisor(agent.SupervisorConfig{

@@ -104,8 +104,8 @@ type world struct {
 	t     *testing.T // owns the hub and the agents
 	hub   *hubtest.Cluster
 	terms *pact.Pact
-	// headInterval is that of the agents that start from now on.
-	headInterval time.Duration
+	// attestationInterval is that of the agents that start from now on.
+	attestationInterval time.Duration
 	// honest are the members whose agents must keep syncing.
 	honest []*site
 	probes int
@@ -119,7 +119,7 @@ func newWorld(t *testing.T, nodes int, extraTerms string) *world {
 	if nodes == 1 {
 		start = hubtest.Start
 	}
-	w := &world{t: t, hub: start(t, nodes, nil, nil), headInterval: time.Hour}
+	w := &world{t: t, hub: start(t, nodes, nil, nil), attestationInterval: time.Hour}
 	terms, findings := pactfile.Load("pact.yaml", []byte(pactText+extraTerms))
 	if len(findings) > 0 {
 		t.Fatal(findings)

@@ -139,7 +139,7 @@ func startSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, all *tokens, 
 	}))
 	c := agent.Config{
 		Site: name, Name: "main", Dir: dir, AdminSocket: filepath.Join(dir, "admin.sock"), Recovery: recovery,
-		Hub: hub.Addresses(), Dial: wire.dialer(creds.TLSConfig()), HeadInterval: time.Second,
+		Hub: hub.Addresses(), Dial: wire.dialer(creds.TLSConfig()), AttestationInterval: time.Second,
 		Systems: []agent.System{bind("desk", s.desk, ticketsPact, deskBinding), bind("stock", s.stock, partsPact, stockBinding)},
 	}
 	supervisor = agent.NewSupervisor(agent.SupervisorConfig{

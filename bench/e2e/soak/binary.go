@@ -43,7 +43,7 @@ func shortenings() []shortening {
 		{"hub/store/database.go", "levelZeroTables", "[...]int{8, 7, 9, 11, 13, 5, 17}", "[...]int{1}"},
 		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
 		// A release prunes its log of batches less often than a window lasts, by when it has grown by half.
-		{"agent/store/inbox/log.go", "usage.garbage", "max(garbageBytesMin, current/2)", "max(16<<10, current/20)"},
+		{"agent/store/localfeed/log.go", "usage.garbage", "max(garbageBytesMin, current/2)", "max(16<<10, current/20)"},
 
 		// The limits of caches, which would otherwise fill throughout the hour.
 		{"connectors/servicenow/write.go", "maxSnapshots", "1000", "16"},

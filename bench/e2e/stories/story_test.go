@@ -134,7 +134,7 @@ func (s *story) settleWithPartners() {
 	rig.Eventually(s.t, "the partners' reports", func() error {
 		for _, at := range s.companies {
 			for _, p := range s.status(at).Pacts {
-				if slices.ContainsFunc(p.PartnerHeads, func(h *adminv1.PartnerHead) bool { return h.Digest != p.Digest }) {
+				if slices.ContainsFunc(p.PartnerAttestations, func(h *adminv1.PartnerAttestation) bool { return h.Digest != p.Digest }) {
 					return fmt.Errorf("%s has %v", at.company, p)
 				}
 			}

@@ -164,7 +164,7 @@ func TestUserIsToldThatServiceNowDeniedAComment(t *testing.T) {
 	const reason = "ACL Exception Update Failed due to security constraints"
 	s := newAccounts(t, zendesksim.Definition(), servicenowsim.Definition(), nil)
 	s.refuse(1, "/incident", "Broken again", http.StatusForbidden, `{"error":{"message":"Operation Failed","detail":"`+reason+`"},"status":"failure"}`)
-	s.systems[1].HeadInterval = 100 * time.Millisecond
+	s.systems[1].AttestationInterval = 100 * time.Millisecond
 	s.start()
 	s.change(0, fields{"title": "VPN"})
 	s.expect(nil, fields{"title": "VPN"})

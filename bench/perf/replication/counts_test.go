@@ -17,17 +17,17 @@ import (
 type statement struct{ file, text string }
 
 var (
-	agentRead  = statement{"agent/store/inbox/rows.go", "in.Flags(&r.spilled, &r.erased)"}
-	agentWrite = statement{"agent/store/inbox/rows.go", "w.Flags(r.spilled, r.erased)"}
+	agentRead  = statement{"agent/store/localfeed/rows.go", "in.Flags(&r.spilled, &r.erased)"}
+	agentWrite = statement{"agent/store/localfeed/rows.go", "w.Flags(r.spilled, r.erased)"}
 	hubRead    = statement{"hub/state/record.go", "r.recordFlags = recordFlags{deleted: in.Bool()"}
 	hubWrite   = statement{"hub/state/record.go", "b = append(b, boolByte(r.deleted)"}
 	encoding   = statement{"crdt/batch_codec.go", "m.Base = encodeBase(o.Base)"}
 	hashing    = statement{"crdt/digest.go", "b := o.appendHeader(make([]byte, 0, digestBufferBytes))"}
 	// These reads are not on a row's way. An agent samples a table to notice that it was restored, and saves its position.
 	periodicReads = []statement{
-		{"agent/store/inbox/shadows.go", "c := row.copyOf(system)"},
+		{"agent/store/localfeed/shadows.go", "c := row.copyOf(system)"},
 		{"agent/core/table.go", "sh, err := t.ShadowByKey(system, key)"},
-		{"agent/core/links/position.go", "linked, err := inbox.HasShadow(t.Tx, system, id)"},
+		{"agent/core/links/position.go", "linked, err := localfeed.HasShadow(t.Tx, system, id)"},
 	}
 )
 

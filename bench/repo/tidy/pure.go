@@ -11,7 +11,7 @@ import (
 func PurePackages() []string {
 	return []string{
 		"crdt", "proto/ledger", "proto/identity",
-		"agent/keys/keyring", "agent/core", "agent/store/table", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/binding",
+		"agent/keys/keyring", "agent/core", "agent/store/table", "agent/store/shadow", "agent/store/outbox", "agent/store/localfeed", "agent/binding",
 		"proto/platform/lists", "hub/state", "hub/health",
 	}
 }

@@ -17,7 +17,7 @@ func RulePackages() []string {
 func ruleImports() []string {
 	return []string{
 		"agent/keys/keyring", "agent/core/model", "agent/core/notemark", "agent/core/wording", "agent/core/effect", "agent/core/event",
-		"agent/store/inbox", "agent/store/journal", "agent/store/outbox", "agent/store/shadow", "agent/store/verified", "agent/store/wait",
+		"agent/store/localfeed", "agent/store/journal", "agent/store/outbox", "agent/store/shadow", "agent/store/verified", "agent/store/wait",
 	}
 }
 

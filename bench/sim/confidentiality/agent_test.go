@@ -19,7 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -172,7 +172,7 @@ func (a *agent) readFeed(p *partner) bool {
 	name := p.pact.Name
 	cursor := view(a, func(tx store.Tx) (crdt.Position, error) { return txn.Cursor(tx, name) })
 	batch := must(p.hub.Feed(name, cursor, pick(a.w, 3, 64, 64), 1<<20))
-	if batch.Cursor == cursor && view(a, func(tx store.Tx) (inbox.Feed, error) { return inbox.GetFeed(tx, name) }).CaughtUp {
+	if batch.Cursor == cursor && view(a, func(tx store.Tx) (localfeed.Feed, error) { return localfeed.GetFeed(tx, name) }).CaughtUp {
 		return false
 	}
 	e := event.FeedBatch{NowMillis: a.w.now, Pact: name, Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}

@@ -95,7 +95,7 @@ type AuthorSum struct {
 	Count, Seen, Refused uint64
 }
 
-// Reseed carries registers from an agent's inbox, by any author, to a hub that may have lost them.
+// Reseed carries registers from an agent's local feed, by any author, to a hub that may have lost them.
 // Site and Agent are authenticated.
 type Reseed struct {
 	Site      crdt.Site

@@ -100,7 +100,7 @@ func showStatus(agents *selector) error {
 			writeStatusDetails(w, status)
 			writePartnerChecks(w, status, time.Now())
 			if render.Wide(c) {
-				writeHeads(w, status)
+				writeAttestations(w, status)
 			}
 		}
 	})
@@ -290,15 +290,15 @@ func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
 	}
 }
 
-// writeHeads prints the digest of each pact, and the last match with each partner.
-func writeHeads(w io.Writer, s *adminv1.AgentStatus) {
+// writeAttestations prints the digest of each pact, and the last match with each partner.
+func writeAttestations(w io.Writer, s *adminv1.AgentStatus) {
 	for _, p := range s.Pacts {
 		prefix := fmt.Sprintf("%s/%s: pact %s:", s.Site, s.Agent, p.Pact)
 		fmt.Fprintln(w, prefix, "state digest", p.Digest)
-		for _, partner := range p.PartnerHeads {
+		for _, partner := range p.PartnerAttestations {
 			switch {
 			case partner.Matched == nil:
-				fmt.Fprintln(w, prefix, "no head of", partner.Partner, "has matched yet")
+				fmt.Fprintln(w, prefix, "no attestation of", partner.Partner, "has matched yet")
 			case partner.Digest == p.Digest:
 				fmt.Fprintln(w, prefix, partner.Partner, "had received the same changes at", rfc3339(partner.Matched))
 			default:

@@ -74,7 +74,7 @@ func writeTimeline(t *render.Text, trace *adminv1.TraceRecordResponse) {
 // reservedLabels has a label for each of Entente's own registers, by the first segment of its name.
 var reservedLabels = map[string]string{
 	"~life": "lifecycle", "~same": "merged into", "~link": "link to", "~number": "number in", "~cutoff": "earlier entries in",
-	"~amend": "checkpoints of", "~absent": "missing in", "~held": "held in", "~backfill": "backfill by", "~lost": "conflict on",
+	"~amend": "shadow digests of", "~absent": "missing in", "~held": "held in", "~backfill": "backfill by", "~lost": "conflict on",
 }
 
 // fieldAndPart returns a name such as "status", "labels[urgent]" or "(link to acme/tracker)".

@@ -28,7 +28,7 @@ var allowedText = map[protoreflect.Name][]protoreflect.Name{
 	"UplinkStatus":        {"id", "epoch", "name"},
 	"PactStatus":          {"pact", "digest", "hub"},
 	"MemberStorage":       {"site"},
-	"PartnerHead":         {"partner", "digest"},
+	"PartnerAttestation":  {"partner", "digest"},
 	"PartnerSummary":      {"site", "partner"},
 	"FeedAlarm":           {"code", "partner"},
 	"SystemStatus":        {"system", "connection", "pact", "record_type", "active_brakes", "guards"},

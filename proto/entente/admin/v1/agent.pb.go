@@ -597,9 +597,9 @@ type PactStatus struct {
 	PartnerPauses []*Pause `protobuf:"bytes,13,rep,name=partner_pauses,json=partnerPauses,proto3" json:"partner_pauses,omitempty"`
 	// A short digest of the pact version and of all that the agent has received. Agents
 	// that have read the same feed to its end have the same digest.
-	Digest       string         `protobuf:"bytes,25,opt,name=digest,proto3" json:"digest,omitempty"`
-	PartnerHeads []*PartnerHead `protobuf:"bytes,26,rep,name=partner_heads,json=partnerHeads,proto3" json:"partner_heads,omitempty"`
-	Alarms       []*FeedAlarm   `protobuf:"bytes,27,rep,name=alarms,proto3" json:"alarms,omitempty"`
+	Digest              string                `protobuf:"bytes,25,opt,name=digest,proto3" json:"digest,omitempty"`
+	PartnerAttestations []*PartnerAttestation `protobuf:"bytes,26,rep,name=partner_attestations,json=partnerAttestations,proto3" json:"partner_attestations,omitempty"`
+	Alarms              []*FeedAlarm          `protobuf:"bytes,27,rep,name=alarms,proto3" json:"alarms,omitempty"`
 	// What each other agent has reported about its systems.
 	PartnerSummaries []*PartnerSummary `protobuf:"bytes,28,rep,name=partner_summaries,json=partnerSummaries,proto3" json:"partner_summaries,omitempty"`
 	// What each member stores in the pact, in the order of the pact's members.
@@ -744,9 +744,9 @@ func (x *PactStatus) GetDigest() string {
 	return ""
 }
 
-func (x *PactStatus) GetPartnerHeads() []*PartnerHead {
+func (x *PactStatus) GetPartnerAttestations() []*PartnerAttestation {
 	if x != nil {
-		return x.PartnerHeads
+		return x.PartnerAttestations
 	}
 	return nil
 }
@@ -1033,13 +1033,13 @@ func (x *MemberStorage) GetHubLimit() int64 {
 	return 0
 }
 
-// PartnerHead tells when another agent had last received the same changes as this one. It says
+// PartnerAttestation tells when another agent had last received the same changes as this one. It says
 // nothing about that agent's systems; see PartnerSummary.
-type PartnerHead struct {
+type PartnerAttestation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "site/agent", or only the site if none of its heads has arrived.
+	// "site/agent", or only the site if none of its attestations has arrived.
 	Partner string `protobuf:"bytes,1,opt,name=partner,proto3" json:"partner,omitempty"`
-	// When the partner made its last head that matched, and PactStatus.digest at that
+	// When the partner made its last attestation that matched, and PactStatus.digest at that
 	// time. Unset if none has matched.
 	Matched       *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=matched,proto3" json:"matched,omitempty"`
 	Digest        string                 `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
@@ -1047,20 +1047,20 @@ type PartnerHead struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PartnerHead) Reset() {
-	*x = PartnerHead{}
+func (x *PartnerAttestation) Reset() {
+	*x = PartnerAttestation{}
 	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PartnerHead) String() string {
+func (x *PartnerAttestation) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PartnerHead) ProtoMessage() {}
+func (*PartnerAttestation) ProtoMessage() {}
 
-func (x *PartnerHead) ProtoReflect() protoreflect.Message {
+func (x *PartnerAttestation) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1072,26 +1072,26 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
-func (*PartnerHead) Descriptor() ([]byte, []int) {
+// Deprecated: Use PartnerAttestation.ProtoReflect.Descriptor instead.
+func (*PartnerAttestation) Descriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
-func (x *PartnerHead) GetPartner() string {
+func (x *PartnerAttestation) GetPartner() string {
 	if x != nil {
 		return x.Partner
 	}
 	return ""
 }
 
-func (x *PartnerHead) GetMatched() *timestamppb.Timestamp {
+func (x *PartnerAttestation) GetMatched() *timestamppb.Timestamp {
 	if x != nil {
 		return x.Matched
 	}
 	return nil
 }
 
-func (x *PartnerHead) GetDigest() string {
+func (x *PartnerAttestation) GetDigest() string {
 	if x != nil {
 		return x.Digest
 	}
@@ -1104,7 +1104,7 @@ type FeedAlarm struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// An error code such as "feed.withheld".
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
-	// The agent whose head disagrees, as "site/agent". Empty if the evidence is this
+	// The agent whose attestation disagrees, as "site/agent". Empty if the evidence is this
 	// agent's own.
 	Partner string                 `protobuf:"bytes,2,opt,name=partner,proto3" json:"partner,omitempty"`
 	Since   *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=since,proto3" json:"since,omitempty"`
@@ -2554,7 +2554,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"connecting\x18\t \x01(\bR\n" +
 	"connecting\x12\x12\n" +
 	"\x04name\x18\n" +
-	" \x01(\tR\x04name\"\x8c\a\n" +
+	" \x01(\tR\x04name\"\xa1\a\n" +
 	"\n" +
 	"PactStatus\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x18\n" +
@@ -2571,8 +2571,8 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x0ereseed_refused\x18\v \x01(\rR\rreseedRefused\x12)\n" +
 	"\x10reseed_remaining\x18\f \x01(\rR\x0freseedRemaining\x12>\n" +
 	"\x0epartner_pauses\x18\r \x03(\v2\x17.entente.admin.v1.PauseR\rpartnerPauses\x12\x16\n" +
-	"\x06digest\x18\x19 \x01(\tR\x06digest\x12B\n" +
-	"\rpartner_heads\x18\x1a \x03(\v2\x1d.entente.admin.v1.PartnerHeadR\fpartnerHeads\x123\n" +
+	"\x06digest\x18\x19 \x01(\tR\x06digest\x12W\n" +
+	"\x14partner_attestations\x18\x1a \x03(\v2$.entente.admin.v1.PartnerAttestationR\x13partnerAttestations\x123\n" +
 	"\x06alarms\x18\x1b \x03(\v2\x1b.entente.admin.v1.FeedAlarmR\x06alarms\x12M\n" +
 	"\x11partner_summaries\x18\x1c \x03(\v2 .entente.admin.v1.PartnerSummaryR\x10partnerSummaries\x129\n" +
 	"\astorage\x18\x1e \x03(\v2\x1f.entente.admin.v1.MemberStorageR\astorage\x12;\n" +
@@ -2599,8 +2599,8 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\bdropping\x18\x04 \x01(\bR\bdropping\x12\x1f\n" +
 	"\vhub_refusal\x18\x05 \x01(\tR\n" +
 	"hubRefusal\x12\x1b\n" +
-	"\thub_limit\x18\x06 \x01(\x03R\bhubLimit\"u\n" +
-	"\vPartnerHead\x12\x18\n" +
+	"\thub_limit\x18\x06 \x01(\x03R\bhubLimit\"|\n" +
+	"\x12PartnerAttestation\x12\x18\n" +
 	"\apartner\x18\x01 \x01(\tR\apartner\x124\n" +
 	"\amatched\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\amatched\x12\x16\n" +
 	"\x06digest\x18\x03 \x01(\tR\x06digest\"\x85\x01\n" +
@@ -2762,7 +2762,7 @@ var file_entente_admin_v1_agent_proto_goTypes = []any{
 	(*FirstLoad)(nil),              // 8: entente.admin.v1.FirstLoad
 	(*PartnerStatus)(nil),          // 9: entente.admin.v1.PartnerStatus
 	(*MemberStorage)(nil),          // 10: entente.admin.v1.MemberStorage
-	(*PartnerHead)(nil),            // 11: entente.admin.v1.PartnerHead
+	(*PartnerAttestation)(nil),     // 11: entente.admin.v1.PartnerAttestation
 	(*FeedAlarm)(nil),              // 12: entente.admin.v1.FeedAlarm
 	(*SystemStatus)(nil),           // 13: entente.admin.v1.SystemStatus
 	(*JobProgress)(nil),            // 14: entente.admin.v1.JobProgress
@@ -2805,7 +2805,7 @@ var file_entente_admin_v1_agent_proto_depIdxs = []int32{
 	33, // 13: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
 	34, // 14: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
 	25, // 15: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
-	11, // 16: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
+	11, // 16: entente.admin.v1.PactStatus.partner_attestations:type_name -> entente.admin.v1.PartnerAttestation
 	12, // 17: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
 	35, // 18: entente.admin.v1.PactStatus.partner_summaries:type_name -> entente.admin.v1.PartnerSummary
 	10, // 19: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
@@ -2814,7 +2814,7 @@ var file_entente_admin_v1_agent_proto_depIdxs = []int32{
 	34, // 22: entente.admin.v1.FirstLoad.remaining:type_name -> google.protobuf.Duration
 	33, // 23: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
 	33, // 24: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
-	33, // 25: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
+	33, // 25: entente.admin.v1.PartnerAttestation.matched:type_name -> google.protobuf.Timestamp
 	33, // 26: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
 	33, // 27: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
 	25, // 28: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause

@@ -975,7 +975,7 @@ func (x *Tombstone) GetAtMillis() int64 {
 type Wait struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	SinceMillis   int64                  `protobuf:"varint,1,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // for an encryption key
-	Kind          uint32                 `protobuf:"varint,2,opt,name=kind" json:"kind,omitempty"`                                  // likewise; see package inbox
+	Kind          uint32                 `protobuf:"varint,2,opt,name=kind" json:"kind,omitempty"`                                  // likewise; see package localfeed
 	Cursor        []byte                 `protobuf:"bytes,3,opt,name=cursor" json:"cursor,omitempty"`                               // where a task that takes several steps continues
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2367,14 +2367,14 @@ func (x *SyncLoop) GetPausedMillis() int64 {
 	return 0
 }
 
-// HeadState is the state of the exchange of heads in one pact. A set of buckets has one bit for each.
-type HeadState struct {
+// AttestationState is the state of the exchange of attestations in one pact. A set of buckets has one bit for each.
+type AttestationState struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Delivered        []uint64               `protobuf:"varint,1,rep,packed,name=delivered" json:"delivered,omitempty"`                                  // for each bucket, the cursor after the last batch that had one of its ops
 	Dropped          uint32                 `protobuf:"varint,2,opt,name=dropped" json:"dropped,omitempty"`                                             // buckets of which this agent has dropped an op
-	Unchecked        bool                   `protobuf:"varint,3,opt,name=unchecked" json:"unchecked,omitempty"`                                         // the partners' heads must be compared
-	DueMillis        int64                  `protobuf:"varint,4,opt,name=due_millis,json=dueMillis" json:"due_millis,omitempty"`                        // when to emit the next head; 0 if nothing has changed
-	Sent             []byte                 `protobuf:"bytes,5,opt,name=sent" json:"sent,omitempty"`                                                    // fingerprint of the last head emitted
+	Unchecked        bool                   `protobuf:"varint,3,opt,name=unchecked" json:"unchecked,omitempty"`                                         // the partners' attestations must be compared
+	DueMillis        int64                  `protobuf:"varint,4,opt,name=due_millis,json=dueMillis" json:"due_millis,omitempty"`                        // when to emit the next attestation; 0 if nothing has changed
+	Sent             []byte                 `protobuf:"bytes,5,opt,name=sent" json:"sent,omitempty"`                                                    // fingerprint of the last attestation emitted
 	AckedOffset      uint64                 `protobuf:"varint,6,opt,name=acked_offset,json=ackedOffset" json:"acked_offset,omitempty"`                  // an acknowledged offset that the feed has not reached; 0 if there is none
 	ShortSinceMillis int64                  `protobuf:"varint,7,opt,name=short_since_millis,json=shortSinceMillis" json:"short_since_millis,omitempty"` // since when the feed ends too early; 0 if it does not
 	Truncated        bool                   `protobuf:"varint,8,opt,name=truncated" json:"truncated,omitempty"`                                         // it has done so for too long
@@ -2383,20 +2383,20 @@ type HeadState struct {
 	sizeCache        protoimpl.SizeCache
 }
 
-func (x *HeadState) Reset() {
-	*x = HeadState{}
+func (x *AttestationState) Reset() {
+	*x = AttestationState{}
 	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HeadState) String() string {
+func (x *AttestationState) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HeadState) ProtoMessage() {}
+func (*AttestationState) ProtoMessage() {}
 
-func (x *HeadState) ProtoReflect() protoreflect.Message {
+func (x *AttestationState) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2408,78 +2408,78 @@ func (x *HeadState) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HeadState.ProtoReflect.Descriptor instead.
-func (*HeadState) Descriptor() ([]byte, []int) {
+// Deprecated: Use AttestationState.ProtoReflect.Descriptor instead.
+func (*AttestationState) Descriptor() ([]byte, []int) {
 	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *HeadState) GetDelivered() []uint64 {
+func (x *AttestationState) GetDelivered() []uint64 {
 	if x != nil {
 		return x.Delivered
 	}
 	return nil
 }
 
-func (x *HeadState) GetDropped() uint32 {
+func (x *AttestationState) GetDropped() uint32 {
 	if x != nil {
 		return x.Dropped
 	}
 	return 0
 }
 
-func (x *HeadState) GetUnchecked() bool {
+func (x *AttestationState) GetUnchecked() bool {
 	if x != nil {
 		return x.Unchecked
 	}
 	return false
 }
 
-func (x *HeadState) GetDueMillis() int64 {
+func (x *AttestationState) GetDueMillis() int64 {
 	if x != nil {
 		return x.DueMillis
 	}
 	return 0
 }
 
-func (x *HeadState) GetSent() []byte {
+func (x *AttestationState) GetSent() []byte {
 	if x != nil {
 		return x.Sent
 	}
 	return nil
 }
 
-func (x *HeadState) GetAckedOffset() uint64 {
+func (x *AttestationState) GetAckedOffset() uint64 {
 	if x != nil {
 		return x.AckedOffset
 	}
 	return 0
 }
 
-func (x *HeadState) GetShortSinceMillis() int64 {
+func (x *AttestationState) GetShortSinceMillis() int64 {
 	if x != nil {
 		return x.ShortSinceMillis
 	}
 	return 0
 }
 
-func (x *HeadState) GetTruncated() bool {
+func (x *AttestationState) GetTruncated() bool {
 	if x != nil {
 		return x.Truncated
 	}
 	return false
 }
 
-func (x *HeadState) GetLostSinceMillis() int64 {
+func (x *AttestationState) GetLostSinceMillis() int64 {
 	if x != nil {
 		return x.LostSinceMillis
 	}
 	return 0
 }
 
-// PartnerHead is the result of the comparisons with another agent's heads.
-type PartnerHead struct {
+// PartnerAttestation is the result of the comparisons with another agent's attestations.
+type PartnerAttestation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	MatchedMillis int64                  `protobuf:"varint,1,opt,name=matched_millis,json=matchedMillis" json:"matched_millis,omitempty"` // time of the last head that matched, on its author's clock
+	MatchedMillis int64                  `protobuf:"varint,1,opt,name=matched_millis,json=matchedMillis" json:"matched_millis,omitempty"` // time of the last attestation that matched, on its author's clock
 	MatchedDigest []byte                 `protobuf:"bytes,2,opt,name=matched_digest,json=matchedDigest" json:"matched_digest,omitempty"`
 	Alarm         string                 `protobuf:"bytes,3,opt,name=alarm" json:"alarm,omitempty"`                                 // error code, or empty
 	SinceMillis   int64                  `protobuf:"varint,4,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when the alarm was raised
@@ -2491,20 +2491,20 @@ type PartnerHead struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PartnerHead) Reset() {
-	*x = PartnerHead{}
+func (x *PartnerAttestation) Reset() {
+	*x = PartnerAttestation{}
 	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PartnerHead) String() string {
+func (x *PartnerAttestation) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PartnerHead) ProtoMessage() {}
+func (*PartnerAttestation) ProtoMessage() {}
 
-func (x *PartnerHead) ProtoReflect() protoreflect.Message {
+func (x *PartnerAttestation) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2516,61 +2516,61 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
-func (*PartnerHead) Descriptor() ([]byte, []int) {
+// Deprecated: Use PartnerAttestation.ProtoReflect.Descriptor instead.
+func (*PartnerAttestation) Descriptor() ([]byte, []int) {
 	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
 }
 
-func (x *PartnerHead) GetMatchedMillis() int64 {
+func (x *PartnerAttestation) GetMatchedMillis() int64 {
 	if x != nil {
 		return x.MatchedMillis
 	}
 	return 0
 }
 
-func (x *PartnerHead) GetMatchedDigest() []byte {
+func (x *PartnerAttestation) GetMatchedDigest() []byte {
 	if x != nil {
 		return x.MatchedDigest
 	}
 	return nil
 }
 
-func (x *PartnerHead) GetAlarm() string {
+func (x *PartnerAttestation) GetAlarm() string {
 	if x != nil {
 		return x.Alarm
 	}
 	return ""
 }
 
-func (x *PartnerHead) GetSinceMillis() int64 {
+func (x *PartnerAttestation) GetSinceMillis() int64 {
 	if x != nil {
 		return x.SinceMillis
 	}
 	return 0
 }
 
-func (x *PartnerHead) GetLacking() uint32 {
+func (x *PartnerAttestation) GetLacking() uint32 {
 	if x != nil {
 		return x.Lacking
 	}
 	return 0
 }
 
-func (x *PartnerHead) GetDiffering() uint32 {
+func (x *PartnerAttestation) GetDiffering() uint32 {
 	if x != nil {
 		return x.Differing
 	}
 	return 0
 }
 
-func (x *PartnerHead) GetForked() bool {
+func (x *PartnerAttestation) GetForked() bool {
 	if x != nil {
 		return x.Forked
 	}
 	return false
 }
 
-func (x *PartnerHead) GetSplit() bool {
+func (x *PartnerAttestation) GetSplit() bool {
 	if x != nil {
 		return x.Split
 	}
@@ -2849,8 +2849,8 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x05edits\x18\x05 \x01(\rR\x05edits\x12%\n" +
 	"\x0estarted_millis\x18\x06 \x01(\x03R\rstartedMillis\x12!\n" +
 	"\fpause_millis\x18\a \x01(\x03R\vpauseMillis\x12#\n" +
-	"\rpaused_millis\x18\b \x01(\x03R\fpausedMillis\"\xaf\x02\n" +
-	"\tHeadState\x12\x1c\n" +
+	"\rpaused_millis\x18\b \x01(\x03R\fpausedMillis\"\xb6\x02\n" +
+	"\x10AttestationState\x12\x1c\n" +
 	"\tdelivered\x18\x01 \x03(\x04R\tdelivered\x12\x18\n" +
 	"\adropped\x18\x02 \x01(\rR\adropped\x12\x1c\n" +
 	"\tunchecked\x18\x03 \x01(\bR\tunchecked\x12\x1d\n" +
@@ -2860,8 +2860,8 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\facked_offset\x18\x06 \x01(\x04R\vackedOffset\x12,\n" +
 	"\x12short_since_millis\x18\a \x01(\x03R\x10shortSinceMillis\x12\x1c\n" +
 	"\ttruncated\x18\b \x01(\bR\ttruncated\x12*\n" +
-	"\x11lost_since_millis\x18\t \x01(\x03R\x0flostSinceMillis\"\xfa\x01\n" +
-	"\vPartnerHead\x12%\n" +
+	"\x11lost_since_millis\x18\t \x01(\x03R\x0flostSinceMillis\"\x81\x02\n" +
+	"\x12PartnerAttestation\x12%\n" +
 	"\x0ematched_millis\x18\x01 \x01(\x03R\rmatchedMillis\x12%\n" +
 	"\x0ematched_digest\x18\x02 \x01(\fR\rmatchedDigest\x12\x14\n" +
 	"\x05alarm\x18\x03 \x01(\tR\x05alarm\x12!\n" +
@@ -2888,39 +2888,39 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 
 var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_entente_agent_v1_core_proto_goTypes = []any{
-	(*Identity)(nil),        // 0: entente.agent.v1.Identity
-	(*SystemState)(nil),     // 1: entente.agent.v1.SystemState
-	(*RestoreCheck)(nil),    // 2: entente.agent.v1.RestoreCheck
-	(*TablePosition)(nil),   // 3: entente.agent.v1.TablePosition
-	(*TableRecovery)(nil),   // 4: entente.agent.v1.TableRecovery
-	(*ExistingRecords)(nil), // 5: entente.agent.v1.ExistingRecords
-	(*PastListing)(nil),     // 6: entente.agent.v1.PastListing
-	(*WorkState)(nil),       // 7: entente.agent.v1.WorkState
-	(*Tombstone)(nil),       // 8: entente.agent.v1.Tombstone
-	(*Wait)(nil),            // 9: entente.agent.v1.Wait
-	(*Holds)(nil),           // 10: entente.agent.v1.Holds
-	(*Decision)(nil),        // 11: entente.agent.v1.Decision
-	(*Hold)(nil),            // 12: entente.agent.v1.Hold
-	(*Refusal)(nil),         // 13: entente.agent.v1.Refusal
-	(*RefusalGroup)(nil),    // 14: entente.agent.v1.RefusalGroup
-	(*CreateSearch)(nil),    // 15: entente.agent.v1.CreateSearch
-	(*OpenConflict)(nil),    // 16: entente.agent.v1.OpenConflict
-	(*AlertCount)(nil),      // 17: entente.agent.v1.AlertCount
-	(*Brake)(nil),           // 18: entente.agent.v1.Brake
-	(*Guard)(nil),           // 19: entente.agent.v1.Guard
-	(*BackfillTimes)(nil),   // 20: entente.agent.v1.BackfillTimes
-	(*DefendedEdit)(nil),    // 21: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),        // 22: entente.agent.v1.Ancestor
-	(*FileSum)(nil),         // 23: entente.agent.v1.FileSum
-	(*Recheck)(nil),         // 24: entente.agent.v1.Recheck
-	(*Pause)(nil),           // 25: entente.agent.v1.Pause
-	(*SyncLoop)(nil),        // 26: entente.agent.v1.SyncLoop
-	(*HeadState)(nil),       // 27: entente.agent.v1.HeadState
-	(*PartnerHead)(nil),     // 28: entente.agent.v1.PartnerHead
-	(*LostOp)(nil),          // 29: entente.agent.v1.LostOp
-	(*Position)(nil),        // 30: entente.agent.v1.Position
-	(*OpID)(nil),            // 31: entente.agent.v1.OpID
-	(*Base)(nil),            // 32: entente.agent.v1.Base
+	(*Identity)(nil),           // 0: entente.agent.v1.Identity
+	(*SystemState)(nil),        // 1: entente.agent.v1.SystemState
+	(*RestoreCheck)(nil),       // 2: entente.agent.v1.RestoreCheck
+	(*TablePosition)(nil),      // 3: entente.agent.v1.TablePosition
+	(*TableRecovery)(nil),      // 4: entente.agent.v1.TableRecovery
+	(*ExistingRecords)(nil),    // 5: entente.agent.v1.ExistingRecords
+	(*PastListing)(nil),        // 6: entente.agent.v1.PastListing
+	(*WorkState)(nil),          // 7: entente.agent.v1.WorkState
+	(*Tombstone)(nil),          // 8: entente.agent.v1.Tombstone
+	(*Wait)(nil),               // 9: entente.agent.v1.Wait
+	(*Holds)(nil),              // 10: entente.agent.v1.Holds
+	(*Decision)(nil),           // 11: entente.agent.v1.Decision
+	(*Hold)(nil),               // 12: entente.agent.v1.Hold
+	(*Refusal)(nil),            // 13: entente.agent.v1.Refusal
+	(*RefusalGroup)(nil),       // 14: entente.agent.v1.RefusalGroup
+	(*CreateSearch)(nil),       // 15: entente.agent.v1.CreateSearch
+	(*OpenConflict)(nil),       // 16: entente.agent.v1.OpenConflict
+	(*AlertCount)(nil),         // 17: entente.agent.v1.AlertCount
+	(*Brake)(nil),              // 18: entente.agent.v1.Brake
+	(*Guard)(nil),              // 19: entente.agent.v1.Guard
+	(*BackfillTimes)(nil),      // 20: entente.agent.v1.BackfillTimes
+	(*DefendedEdit)(nil),       // 21: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),           // 22: entente.agent.v1.Ancestor
+	(*FileSum)(nil),            // 23: entente.agent.v1.FileSum
+	(*Recheck)(nil),            // 24: entente.agent.v1.Recheck
+	(*Pause)(nil),              // 25: entente.agent.v1.Pause
+	(*SyncLoop)(nil),           // 26: entente.agent.v1.SyncLoop
+	(*AttestationState)(nil),   // 27: entente.agent.v1.AttestationState
+	(*PartnerAttestation)(nil), // 28: entente.agent.v1.PartnerAttestation
+	(*LostOp)(nil),             // 29: entente.agent.v1.LostOp
+	(*Position)(nil),           // 30: entente.agent.v1.Position
+	(*OpID)(nil),               // 31: entente.agent.v1.OpID
+	(*Base)(nil),               // 32: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	14, // 0: entente.agent.v1.SystemState.groups:type_name -> entente.agent.v1.RefusalGroup

@@ -41,7 +41,7 @@ type Feed struct {
 	RestartMillis      int64       `protobuf:"varint,11,opt,name=restart_millis,json=restartMillis" json:"restart_millis,omitempty"` // when the agent last started; 0 during the first run
 	FirstHead          uint64      `protobuf:"varint,12,opt,name=first_head,json=firstHead" json:"first_head,omitempty"`             // head at the first handshake since the agent started
 	MaxHead            uint64      `protobuf:"varint,13,opt,name=max_head,json=maxHead" json:"max_head,omitempty"`                   // greatest head that the hub has reported in this epoch
-	// These decide which former keys may still add ops. See inbox.KeyCutoff.
+	// These decide which former keys may still add ops. See localfeed.KeyCutoff.
 	CaughtUpVersion uint32 `protobuf:"varint,20,opt,name=caught_up_version,json=caughtUpVersion" json:"caught_up_version,omitempty"`
 	CaughtUpMillis  int64  `protobuf:"varint,21,opt,name=caught_up_millis,json=caughtUpMillis" json:"caught_up_millis,omitempty"`
 	ClosedVersion   uint32 `protobuf:"varint,22,opt,name=closed_version,json=closedVersion" json:"closed_version,omitempty"`
@@ -297,7 +297,7 @@ func (x *Bucket) GetStampsLow() uint64 {
 	return 0
 }
 
-// Usage is how much of a pact's inbox each site has written.
+// Usage is how much of a pact's local feed each site has written.
 type Usage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sites         []*Usage_Site          `protobuf:"bytes,1,rep,name=sites" json:"sites,omitempty"`
@@ -685,7 +685,7 @@ type DisclosureScan struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The version of the pact for which the scan runs.
 	Version uint32 `protobuf:"varint,1,opt,name=version" json:"version,omitempty"`
-	// The position in the inbox at which it continues.
+	// The position in the local feed at which it continues.
 	Next []byte `protobuf:"bytes,2,opt,name=next" json:"next,omitempty"`
 	Done bool   `protobuf:"varint,3,opt,name=done" json:"done,omitempty"`
 	// The systems whose sweeps must end first.

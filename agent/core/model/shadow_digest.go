@@ -1,0 +1,120 @@
+package model
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"hash/fnv"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// ShadowDigest is a digest of a record's shadow. It is kept at the hub, sealed, in the record's
+// link register. The hub has only the newest version of each field, so without a shadow digest
+// a rebuilt store could not distinguish an outdated local value from an edit that was never published.
+//
+// A shadow digest is appended to the outbox after the ops of the edits that it includes, so the hub
+// never has it without those edits. The hub may have an edit without its shadow digest. If the store is
+// lost then and another site changes the field, the rebuilt agent can mistake the local value for a
+// new edit and send it again without a base, which the hub records as a conflict.
+type ShadowDigest struct {
+	HistoryID string              // newest history entry that was captured
+	fields    []ShadowDigestField // sorted by name; nil if there is no shadow digest
+	// Copies has a CopyHash for each comment that the agent wrote and that carries no correlation
+	// key. Their text no longer identifies them once the original is edited.
+	Copies []string
+	// Respelled lists the set elements that the system spells differently from the pact.
+	Respelled []Respelling
+	// Positional means that the shadow digest was not published, but follows from the position of a table.
+	Positional bool
+}
+
+// Respelling pairs a local set element with the pact's element that it represents.
+type Respelling struct {
+	Local string // ShortHash of the local text
+	Text  string
+}
+
+// ShadowDigestField is a digest of one shadow.Field.
+type ShadowDigestField struct {
+	name, observed, version uint64 // hashes of its name, its local values and the op that they represent
+	Stamp                   crdt.Stamp
+}
+
+// These limits keep a shadow digest below crdt.ValueBytesMax. Further set elements and older
+// comments are recovered without it.
+const (
+	MaxShadowDigestFields = 1200
+	MaxShadowDigestCopies = 200
+	MaxRespelledBytes     = 8 << 10
+)
+
+// ShortHash returns the first 8 bytes of the SHA-256 hash of s.
+func ShortHash(s string) string {
+	sum := sha256.Sum256([]byte(s))
+	return string(sum[:8])
+}
+
+// CopyHash identifies the pair of a local comment and the child record that it is a copy of.
+func CopyHash(key string, child crdt.RecordID) string { return ShortHash(string(child[:]) + key) }
+
+// NewShadowDigest returns a shadow digest without fields, and with room for n.
+func NewShadowDigest(historyID string, n int) *ShadowDigest {
+	return &ShadowDigest{HistoryID: historyID, fields: make([]ShadowDigestField, 0, n)}
+}
+
+// IsMissing reports whether c stands for a link without a shadow digest.
+func (c *ShadowDigest) IsMissing() bool { return c.fields == nil }
+
+// Len returns the number of fields in c.
+func (c *ShadowDigest) Len() int { return len(c.fields) }
+
+// Add adds the digest of the shadow of f, which c must not have yet.
+func (c *ShadowDigest) Add(f crdt.Field, sh *shadow.Field) {
+	next := ShadowDigestField{name: hashName([]byte(f)), observed: hashValues(sh.Observed), version: hashID(sh.Version.ID), Stamp: sh.Version.Stamp}
+	i, _ := c.search(next.name)
+	c.fields = slices.Insert(c.fields, i, next)
+}
+
+// Field returns the digest of f, and whether c has one.
+func (c *ShadowDigest) Field(f crdt.Field) (ShadowDigestField, bool) {
+	if i, ok := c.search(hashName([]byte(f))); ok {
+		return c.fields[i], true
+	}
+	return ShadowDigestField{}, false
+}
+
+func (c *ShadowDigest) search(name uint64) (int, bool) {
+	return slices.BinarySearchFunc(c.fields, name, func(f ShadowDigestField, name uint64) int { return cmp.Compare(f.name, name) })
+}
+
+// HasValues reports whether the field had these local values when the shadow digest was taken.
+func (f ShadowDigestField) HasValues(observed shadow.Values) bool {
+	return f.observed == hashValues(observed)
+}
+
+// HasVersion reports whether op was the field's version when the shadow digest was taken.
+func (f ShadowDigestField) HasVersion(op *crdt.Op) bool { return f.version == hashID(op.ID()) }
+
+func hashValues(v shadow.Values) uint64 {
+	sum := sha256.Sum256(append(make([]byte, 0, 256), v...))
+	return binary.LittleEndian.Uint64(sum[:])
+}
+
+// hashName hashes the name of a field or an op. A fast hash suffices, because only a member who could
+// overwrite the field anyway could choose colliding names.
+func hashName(name []byte) uint64 {
+	h := fnv.New64a()
+	h.Write(name)
+	return h.Sum64()
+}
+
+func hashID(id crdt.OpID) uint64 {
+	b := protowire.AppendString(make([]byte, 0, 128), string(id.Author.Site))
+	b = protowire.AppendString(b, string(id.Author.Agent))
+	return hashName(protowire.AppendVarint(protowire.AppendVarint(b, id.Author.Incarnation), uint64(id.Seq)))
+}

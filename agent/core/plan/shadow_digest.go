@@ -1,0 +1,108 @@
+package plan
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/localfeed"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// IsListed reports whether a sorted list of a position has a record.
+func IsListed(list [][]byte, id crdt.RecordID) bool {
+	_, found := slices.BinarySearchFunc(list, id[:], bytes.Compare)
+	return found
+}
+
+// CameFrom reports whether the agent has captured op in a system, under its present binding.
+func CameFrom(e *Env, system string, op *crdt.Op) bool {
+	return e.IsOwnAuthor(op.Author) && op.Binding == e.BindingOf(system).Revision()
+}
+
+// WasApplied reports whether a table has had the version r: it came from there, or precedes a position, which may be nil. The
+// caller checks the records that the position lists.
+func WasApplied(e *Env, feed *localfeed.Feed, system string, r *crdt.Register, at *agentv1.TablePosition) bool {
+	applied := crdt.Position{Epoch: crdt.Epoch(at.GetFeed().GetEpoch()), Offset: crdt.Offset(at.GetFeed().GetOffset())}
+	return CameFrom(e, system, &r.Op) || feed.Lineage.Covers(applied, r.Origin)
+}
+
+// shadowDigestAtPosition returns what the position of a table shows about the shadow of p.Rec. It lacks the fields that the row
+// may have had in either an older version or an edit of that.
+func shadowDigestAtPosition(p *Planner) *model.ShadowDigest {
+	at, b := p.Recovery.GetPosition(), p.Sys.Binding
+	if at.GetBinding() != b.Revision() || IsListed(at.Unsettled, p.Shadow.ID) || IsListed(at.Unlinked, p.Shadow.ID) {
+		at = nil
+	}
+	c := model.NewShadowDigest("", len(b.Fields()))
+	c.Positional = true
+	for _, f := range b.Fields() {
+		r := p.Desired(p.Key(f))
+		var was shadow.Field
+		if WasApplied(p.Env, &p.Feed, p.System, &r, at) || !b.Receives(f) { // in the latter case, only users set the column
+			was.Version = shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp}
+		}
+		if observed, ok := p.Observed(f); ok && at != nil && p.Rec.Unchanged {
+			was.Observed = shadow.ValuesOf(observed)
+		}
+		if was != (shadow.Field{}) {
+			c.Add(f, &was)
+		}
+	}
+	return c
+}
+
+// Published returns the record's link register and its shadow digest.
+func (p *Planner) Published() (out Published) {
+	out.Link = p.LinkRegister(p.Shadow.ID)
+	link, unreadable := p.LinkKey().Open(&out.Link.Op)
+	if l := model.ParseLink(link); unreadable == nil && !l.Unlinked && l.Key == p.Shadow.Key {
+		out.ShadowDigest = model.DecodeShadowDigest(link)
+	}
+	return out
+}
+
+// ShadowDigest returns what the hub or the database had of the record's shadow when it was first asked for. It may be empty.
+func (p *Planner) ShadowDigest() *model.ShadowDigest {
+	if p.shadowDigest != nil {
+		return p.shadowDigest
+	}
+	published := p.Published()
+	if p.shadowDigest = cmp.Or(published.ShadowDigest, &model.ShadowDigest{}); p.KeepsPosition(p.System) || published.Link.IsZero() && p.Sys.Capabilities.Table {
+		p.shadowDigest = shadowDigestAtPosition(p)
+	}
+	return p.shadowDigest
+}
+
+// LinkRegister returns a record's link register for the system.
+func (p *Planner) LinkRegister(id crdt.RecordID) crdt.Register {
+	return p.Desired(p.KeyOf(id, crdt.LinkField(p.Config.Site, p.System)))
+}
+
+// OpenLink returns the content of a link register. readable is false if the register is unwritten or null, or
+// was sealed with a key that this store lacks.
+func (e *Env) OpenLink(r *crdt.Register) (l model.Link, readable bool) {
+	v, err := e.LinkKey().Open(&r.Op)
+	return model.ParseLink(v), err == nil
+}
+
+// IsOfOtherAgent reports whether the link register r was written by another agent of this site that
+// is still in the pact. The links of a former agent count as those of a lost store.
+func (e *Env) IsOfOtherAgent(r *crdt.Register) bool {
+	by := r.Op.Author
+	if r.IsZero() || e.IsOwnAuthor(by) || e.Config.Keyring.IsFormerAgent(r.Op.Key.Pact, by.Site, by.Agent) {
+		return false
+	}
+	_, readable := e.OpenLink(r) // an agent may move to another name with its recovery key
+	return !readable
+}
+
+// HasUnreadableLinks reports whether a system, whose state is st, has links that were sealed by a lost
+// store or by a former agent.
+func (e *Env) HasUnreadableLinks(system string, st *agentv1.SystemState) bool {
+	return st.LinksUnreadable ||
+		st.OtherAgent != "" && e.Config.Keyring.IsFormerAgent(e.PactOf(system).Name, e.Config.Site, crdt.AgentName(st.OtherAgent))
+}

@@ -1,0 +1,130 @@
+package reports
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/localfeed"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// MaxFeedLag is how long a hub may keep reporting an end of the feed that precedes an offset which it
+// reported or acknowledged earlier. An honest node does so briefly while it lags behind the leader.
+const MaxFeedLag = 5 * time.Minute
+
+// checkEnd checks the end of the feed that the hub reports now against the greatest earlier one,
+// and reports whether it changed st.
+func checkEnd(t *txn.Txn, name crdt.Pact, st *state, end, maxEnd crdt.Offset) (changed bool) {
+	switch {
+	case end >= max(maxEnd, crdt.Offset(st.AckedOffset)):
+		changed = st.AckedOffset != 0 || st.ShortSinceMillis != 0
+		resetEnd(t, name, st)
+		return changed
+	case st.ShortSinceMillis == 0:
+		st.ShortSinceMillis = t.Now
+		return true
+	case !st.Truncated && t.Now-st.ShortSinceMillis >= MaxFeedLag.Milliseconds():
+		st.Truncated = true
+		t.AddEffect(effect.Notice{Kind: effect.NoticeAlarm, Pact: name, Code: CodeTruncated})
+		return true
+	}
+	return false
+}
+
+func resetEnd(t *txn.Txn, name crdt.Pact, st *state) {
+	if st.Truncated {
+		t.AddEffect(effect.Notice{Kind: effect.NoticeAlarmCleared, Pact: name, Code: CodeTruncated})
+	}
+	st.AckedOffset, st.ShortSinceMillis, st.Truncated = 0, 0, false
+}
+
+// watchAck makes checkEnd expect the offset of the oldest op in the outbox, if the feed has yet to
+// reach it.
+func watchAck(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, st *state) error {
+	if st.AckedOffset != 0 {
+		return nil
+	}
+	first, err := outbox.First(t.Tx, name)
+	if err != nil {
+		return err
+	}
+	if !first.Acked || first.Offset <= f.MaxHead {
+		return nil
+	}
+	st.AckedOffset = uint64(first.Offset)
+	return stateRow(name).Put(t.Tx, st)
+}
+
+// lostOp is an acknowledged op that the feed does not reflect.
+type lostOp struct {
+	id    crdt.OpID
+	stamp crdt.Stamp
+}
+
+var lostOps = table.Convert(table.LostOps,
+	func(l lostOp) *agentv1.LostOp {
+		return &agentv1.LostOp{Op: table.EncodeOpID(l.id), Stamp: uint64(l.stamp)}
+	},
+	func(d *table.Decoder, m *agentv1.LostOp) lostOp { return lostOp{d.OpID(m.Op), crdt.Stamp(m.Stamp)} })
+
+// CheckCovered raises an alarm unless received, the version in the local feed, is op or a greater one. The hub
+// must have acknowledged op, and the feed must be complete up to its offset.
+func CheckCovered(t *txn.Txn, op *crdt.Op, received *crdt.Register) error {
+	index, ok := localfeed.BucketOf(op.Key)
+	if !ok || !txn.IsOlderThan(received, op.Stamp, op.Author) {
+		return nil
+	}
+	if void, err := txn.IsVoid(t, op.Key); err != nil || void {
+		return err
+	}
+	key := op.Key
+	st, err := stateRow(key.Pact).Load(t.Tx)
+	if err != nil {
+		return err
+	}
+	if st.Dropped&(1<<index) != 0 { // this agent has dropped ops of its bucket
+		return nil
+	}
+	row := lostOps.At(string(key.Pact), string(key.Type), table.ID(key.Record), string(key.Field))
+	if err := row.Put(t.Tx, lostOp{op.ID(), op.Stamp}); err != nil {
+		return err
+	}
+	t.AddEffect(effect.Notice{Kind: effect.NoticeAlarm, Pact: key.Pact, Record: key.Record, Field: key.Field, Code: CodeOpLost})
+	if st.LostSinceMillis == 0 {
+		st.LostSinceMillis = t.Now
+	}
+	return stateRow(key.Pact).Put(t.Tx, st)
+}
+
+// maxClearedOps limits the rows that one step deletes.
+const maxClearedOps = 256
+
+// clearLostOps deletes the leading lost ops that the local feed now reflects, and ends the alarm if none
+// is left. The caller stores st.
+func clearLostOps(t *txn.Txn, name crdt.Pact, st *state) error {
+	if st.LostSinceMillis == 0 {
+		return nil
+	}
+	cleared, left := 0, false
+	err := lostOps.Range(string(name)).Scan(t.Tx, func(k table.Key, l lostOp) error {
+		r, err := localfeed.Register(t.Tx, k.Register())
+		if err != nil {
+			return err
+		}
+		if left = txn.IsOlderThan(&r, l.stamp, l.id.Author) || cleared == maxClearedOps; left {
+			return store.ErrStop
+		}
+		cleared++
+		return t.Tx.Delete(k)
+	})
+	if err == nil && !left {
+		st.LostSinceMillis = 0
+		t.AddEffect(effect.Notice{Kind: effect.NoticeAlarmCleared, Pact: name, Code: CodeOpLost})
+	}
+	return err
+}
