@@ -68,6 +68,17 @@ markdown_extensions:
 nav:
   - Home: index.md
   - Quick start: quickstart.md
+  - Jobs:
+      - jobs/escalate.md
+      - jobs/partner.md
+      - jobs/trackers.md
+      - jobs/upstream.md
+      - jobs/sales.md
+      - jobs/store.md
+      - jobs/calendars.md
+      - jobs/databases.md
+      - jobs/chat.md
+      - jobs/crm-tables.md
   - Manual:
       - manual/01-start.md
       - manual/02-prepare-systems.md
@@ -147,6 +158,7 @@ nav:
       - dependencies.md
       - develop/release.md
   - Reference:
+      - reference/behavior.md
       - Commands: reference/cli.md
       - Command-line conventions: reference/command-line.md
       - Configuration files: reference/configuration.md

@@ -7,6 +7,6 @@ import "embed"
 // and the large pictures of the README.
 //
 //go:embed index.md quickstart.md limitations.md glossary.md security.md compatibility.md performance.md
-//go:embed manual connectors operate reference
-//go:embed images/overview.svg images/manual images/quickstart images/performance
+//go:embed jobs manual connectors operate reference
+//go:embed images/overview.svg images/jobs images/manual images/quickstart images/performance
 var Files embed.FS

@@ -96,7 +96,7 @@ func (m *machine) install(r deploytest.Release) {
 	deb := r.File("linux_amd64.deb")
 	m.Upload(deb, "dist/"+filepath.Base(deb))
 	command := pageCommands(m.t, "install.md", "On Debian", "On Fedora")[0]
-	m.Sh(strings.Replace(command, "0.2.0", r.Version, 1))
+	m.Sh(strings.Replace(command, "0.3.0", r.Version, 1))
 }
 
 // wantVersion checks the programs that the three services are running.

@@ -4,7 +4,7 @@
 // Each case sets up as a user does, with "entente up", the sync commands and the partner's code, and keeps the
 // defaults. People then create, edit, comment, attach and delete on every side. Each of their texts has a marker. The
 // oracle looks for the markers in the systems, and compares that with the tables in table_test.go, which
-// docs/manual/03-first-sync.md prints. It asks the agents only whether they are idle, and whether they agree.
+// docs/reference/behavior.md prints. It asks the agents only whether they are idle, and whether they agree.
 //
 // Run it with "make e2e SUITE=promises".
 package promises

@@ -29,7 +29,7 @@ const legend = `1. In a help desk as an internal note or file, as far as the sys
 5. Within one company. A partner's issue stays, unless the partner offers it.
 
 Jira, ServiceNow and ServiceDesk Plus do not tie a file to its comment. There, a file that no comment shows
-[may stay behind](09-comments-and-files.md#which-files-leave).
+[may stay behind](../manual/09-comments-and-files.md#which-files-leave).
 
 Nothing is written to the source of a copy, or to an upstream tracker except a link back, and nothing to a public place without ` + "`--public`.\n"
 
@@ -115,10 +115,10 @@ func formatTables() string {
 	return b.String()
 }
 
-var update = flag.Bool("update", false, "rewrite the tables in docs/manual/03-first-sync.md")
+var update = flag.Bool("update", false, "rewrite the tables in docs/reference/behavior.md")
 
 func TestGuideHasTheTables(t *testing.T) {
-	const page, begin, end = "../../../docs/manual/03-first-sync.md", "<!-- promises -->\n\n", "\n<!-- /promises -->"
+	const page, begin, end = "../../../docs/reference/behavior.md", "<!-- promises -->\n\n", "\n<!-- /promises -->"
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)

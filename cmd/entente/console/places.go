@@ -23,7 +23,7 @@ var places = map[string]string{
 	"/partners":                  "manual/04-partner#add-or-remove-a-company",
 	"/partners/{pact}/change":    "manual/04-partner#change-what-you-share",
 	"/partners/{pact}/proposals": "manual/04-partner#change-what-you-share",
-	"/pause":                     "manual/07-change-a-sync#pause-schedule-or-remove-a-sync",
+	"/pause":                     "manual/07-change-a-sync#pause-a-sync",
 	"/people":                    "manual/01-start#let-colleagues-in",
 	"/records":                   "manual/12-inbox#why-did-this-ticket-not-sync",
 	"/records/erase":             "manual/16-gdpr#erase-a-persons-records",
@@ -34,7 +34,7 @@ var places = map[string]string{
 	"/records/timeline":          "manual/13-conflicts#see-why-a-field-has-its-value",
 	"/records/undo":              "manual/13-conflicts#undo-edits",
 	"/records/unlink":            "manual/06-existing-records#link-or-unlink-one-record",
-	"/resume":                    "manual/07-change-a-sync#pause-schedule-or-remove-a-sync",
+	"/resume":                    "manual/07-change-a-sync#pause-a-sync",
 	"/settings":                  "manual/15-notifications-and-webhooks",
 	"/setup":                     "manual/03-first-sync",
 	"/setup/code":                "manual/04-partner#accept-an-invitation",
@@ -49,9 +49,9 @@ var places = map[string]string{
 	"/syncs/{sync}/fields/new":   "manual/07-change-a-sync#add-a-field",
 	"/syncs/{sync}/follow":       "manual/05-databases#follow-a-migration",
 	"/syncs/{sync}/records":      "manual/06-existing-records",
-	"/syncs/{sync}/remove":       "manual/07-change-a-sync#pause-schedule-or-remove-a-sync",
-	"/syncs/{sync}/schedule":     "manual/07-change-a-sync#pause-schedule-or-remove-a-sync",
-	"/syncs/{sync}/settings":     "manual/07-change-a-sync#pause-schedule-or-remove-a-sync",
+	"/syncs/{sync}/remove":       "manual/07-change-a-sync#remove-a-sync",
+	"/syncs/{sync}/schedule":     "manual/07-change-a-sync#sync-only-at-certain-times",
+	"/syncs/{sync}/settings":     "manual/07-change-a-sync#sync-only-at-certain-times",
 }
 
 // placeOf returns the entry of places for a pattern of http.ServeMux, and whether there is one.
