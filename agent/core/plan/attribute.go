@@ -11,17 +11,18 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A history names the account that made a change. The agent's account is also used by rules that run
-// during its writes, and by a person if it has a personal token. Only the agent's intents show which
-// of those changes are its own.
+// This file finds out who made the changes that a record's history lists under the agent's account. Besides the agent, that
+// account is used by the system's rules that run during the agent's writes, and by a person if the agent works with that person's
+// token. Only the agent's intents show which of the changes are the agent's own. [Attribute] is the entry point.
 
 // maxWriteTime is how long after its start a write, and the rules that run in it, can change a record.
 const maxWriteTime = 10 * time.Second
 
-// Attribute corrects the actors of the new history entries that name the agent's account. Afterward,
-// Actor.Self marks a write of the agent, and the others are changes by [OwnRule] or by a user.
-// ownAccount lists the fields that a user has changed. If the decision needs the rest of the feed, Attribute changes nothing
-// and sets wait.
+// Attribute corrects the actors of the new history entries that name the agent's account, and replaces p.Rec with the corrected
+// copy. Afterward, Actor.Self marks only the agent's writes. Each other entry is marked as a change by [OwnRule] or by a user.
+//
+// ownAccount lists the fields that a user has changed under the agent's account. wait is true if the decision needs the rest of
+// the feed. Attribute then changes nothing.
 func Attribute(p *FieldPlanner) (ownAccount []crdt.Field, wait bool) {
 	in := p.OpenWrite()
 	if len(p.Rec.History) == 0 || in != nil && (in.MayExist || in.AppliesDelete()) {
@@ -52,13 +53,15 @@ func Attribute(p *FieldPlanner) (ownAccount []crdt.Field, wait bool) {
 	return ownAccount, false
 }
 
-// attributeLocal is Attribute for one local field of f. It changes out, a copy of the history.
+// attributeLocal is Attribute for one local field of f. in is the open write, or nil. The corrections go to out, which is a copy
+// of the history. byUser is true if a user made any of the changes, and wait is as for Attribute.
 func attributeLocal(p *FieldPlanner, in *Intent, f crdt.Field, local string, out []connectors.Change) (byUser, wait bool) {
 	own := ownAccountChanges(p, local)
 	written := indexOfWrite(p, in, f, own)
 	for _, i := range own {
 		c := &out[i]
-		if i == written || i < written && isStepOfWrite(p, in, f, c, &out[written]) || isEarlierWrite(p, f, c) {
+		partOfWrite := i == written || i < written && isStepOfWrite(p, in, f, c, &out[written])
+		if partOfWrite || isEarlierWrite(p, f, c) {
 			continue
 		}
 		if forgotten, wait := mayBeForgottenWrite(p, in, f, c); wait {
@@ -82,6 +85,7 @@ func ownAccountChanges(p *FieldPlanner, local string) (own []int) {
 	at := indexOfMark(p.Rec.History, mark)
 	for i := at + 1; i < len(p.Rec.History); i++ {
 		c := &p.Rec.History[i]
+		// If the history no longer has the entry that was newest at the last read, the time tells which changes are new.
 		if expired := mark != "" && at < 0; c.Field == local && c.Actor.Self && (!expired || model.Millis(c.At) > p.Shadow.Updated) {
 			own = append(own, i)
 		}
@@ -89,7 +93,8 @@ func ownAccountChanges(p *FieldPlanner, local string) (own []int) {
 	return own
 }
 
-// indexOfWrite returns the element of own that is the write in, or -1.
+// indexOfWrite returns the index of the history entry that the write in has made for f, or -1. own lists the candidates, as
+// indexes into the history.
 func indexOfWrite(p *FieldPlanner, in *Intent, f crdt.Field, own []int) int {
 	if !isWriting(in, f) {
 		return -1
@@ -100,16 +105,18 @@ func indexOfWrite(p *FieldPlanner, in *Intent, f crdt.Field, own []int) int {
 			return i
 		}
 	}
-	for _, i := range own { // the system stored something else
+	// No entry has the written value, so the system may have stored another value.
+	for _, i := range own {
 		c := &p.Rec.History[i]
-		if v, ok := w.Writes.Lookup(c.Field); ok && !c.Old.Equal(v) && (isDuringWrite(p, in, c.At) || in.Kind == connectors.WriteUpdate && in.State == IntentDone) {
+		isDoneUpdate := in.Kind == connectors.WriteUpdate && in.State == IntentDone
+		if v, ok := w.Writes.Lookup(c.Field); ok && !c.Old.Equal(v) && (isDuringWrite(p, in, c.At) || isDoneUpdate) {
 			return i
 		}
 	}
 	return -1
 }
 
-// setsWrittenValue reports whether c sets the value of w, which the system may have normalized or truncated.
+// setsWrittenValue reports whether the change c sets the value that w wrote, or a normalized or truncated form of that value.
 func setsWrittenValue(p *FieldPlanner, f crdt.Field, c *connectors.Change, w FieldWrite) bool {
 	v, ok := w.Writes.Lookup(c.Field)
 	if !ok || v.Equal(c.New) {
@@ -120,22 +127,25 @@ func setsWrittenValue(p *FieldPlanner, f crdt.Field, c *connectors.Change, w Fie
 		len(stored) >= MinTruncatedBytes && strings.HasPrefix(model.NormalizeText(v).AsText(), stored)
 }
 
-// isStepOfWrite reports whether c is an intermediate value of a write that a connector makes with
-// several calls, of which the last one made the change written. Each transition is a write of its own.
+// isStepOfWrite reports whether the change c is an intermediate step of the write in, for which the connector needed several
+// calls. written is the change that the last call made. A workflow transition is never such a step, because each transition is a
+// write of its own.
 func isStepOfWrite(p *FieldPlanner, in *Intent, f crdt.Field, c, written *connectors.Change) bool {
 	return in.Kind == connectors.WriteCreate ||
 		!isFreeText(p, f) && !p.Sys.Binding.UsesTransitions(f) && written.At.Sub(c.At) <= MinClockCorrection
 }
 
-// isEarlierWrite reports whether c is a transition or an unconfirmed update that took effect late.
+// isEarlierWrite reports whether the change c comes from an earlier write of the agent that took effect late: a workflow
+// transition, or an update that had timed out.
 func isEarlierWrite(p *FieldPlanner, f crdt.Field, c *connectors.Change) bool {
 	return atIntermediateStatus(p, f, model.Tuple{{Name: c.Field, Value: c.New}}) || slices.ContainsFunc(p.Unconfirmed(), func(in *Intent) bool {
 		return in.Updates(f) && setsWrittenValue(p, f, c, in.Fields.Get(f))
 	})
 }
 
-// mayBeForgottenWrite reports whether c may be a write that this store lacks, because it is a restored
-// copy. That requires a change from before the agent started, and a version that the shadow lacks.
+// mayBeForgottenWrite reports whether the change c may be a write of the agent that the store lacks, because the store was
+// restored from a backup. The change must be older than this run of the agent, and the pact must have a version of f that the
+// shadow lacks. wait is true if the feed may still deliver such a version.
 func mayBeForgottenWrite(p *FieldPlanner, in *Intent, f crdt.Field, c *connectors.Change) (forgotten, wait bool) {
 	started := IncarnationMillis(p.Self.Incarnation)
 	if c.At.Add(-p.ClockAhead-MinClockCorrection).UnixMilli() > started || isDuringWrite(p, in, c.At) && in.CalledMillis >= started {
@@ -156,13 +166,13 @@ func isDuringWrite(p *FieldPlanner, in *Intent, at time.Time) bool {
 	return delay >= -MinClockCorrection && delay <= maxWriteTime
 }
 
-// isDuringNote reports whether the agent added a note at a time on the system's clock.
+// isDuringNote reports whether the record has a note (see [SeparateNotes]) from within a second of a time on the system's clock.
 func isDuringNote(p *FieldPlanner, at time.Time) bool {
 	return slices.ContainsFunc(Notes(p.Rec), func(note connectors.Entry) bool { return at.Sub(note.At).Abs() <= time.Second })
 }
 
-// reportSharedAccount adds a notice if the edit of f was made under the agent's account, and not through
-// another of its bindings.
+// reportSharedAccount adds a notice if a user has edited f under the agent's account. It adds no notice if other bindings of the
+// agent sync the same records, because the edit may then be a write of such a binding.
 func reportSharedAccount(p *FieldPlanner, f crdt.Field) {
 	if slices.Contains(p.OwnAccount, f) && len(p.Sys.Siblings)+len(p.Sys.Neighbors) == 0 {
 		notifyField(p, effect.NoticeSharedAccount, f)

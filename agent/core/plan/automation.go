@@ -13,6 +13,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file handles the changes that a system's automations make: its rules, triggers and bots. For example, the agent copies a
+// comment to a resolved ticket, and a rule reopens the ticket. Such a change is shared like a user's edit, kept in the system, or
+// reverted. captureAutomated is the entry point, and [Automation.Decide] has the decision. A change that an automation makes
+// because of the agent's write is called a reaction.
+//
+// The last part of the file serves [Confirm]. It handles a rule that replaces a value while the agent is writing it.
+
 const (
 	// maxReactionDelay is how long after the agent's write an automation's change counts as a reaction
 	// to it. No history shows what has set off a rule that runs in the background.
@@ -21,15 +28,19 @@ const (
 	sameAction = 3 * time.Second
 )
 
-// automated is the change that automations have made to a field since it was last set otherwise.
+// automated describes the latest changes of a field, all of which automations have made.
 type automated struct {
-	before *connectors.Record // the record without that change
-	newest int                // index of its last entry in the history, or -1 if the history has none
+	// before is the record as it was without those changes.
+	before *connectors.Record
+	// newest is the index of the last such change in the history, or -1 if the history does not show the change.
+	newest int
 }
 
-// undoAutomations returns the record as it was before the newest changes of f, as long as automations
-// made them. It goes back no further than the history entry from, and the values in stop, which may be
-// nil. ok is false if there are no such changes, or they only normalized a text.
+// undoAutomations returns the record as it was before automations made the latest changes of f. It walks the history backward
+// from the values observed. It stops at a change that is not an automation's, before the history index from, or when the field
+// has the values in stop, which may be nil.
+//
+// ok is false if there are no such changes, or if they only normalized a text.
 func undoAutomations(p *FieldPlanner, f crdt.Field, observed, stop model.Tuple, from int) (a automated, ok bool) {
 	locals := p.Locals(f)
 	if !p.HasHistory(locals) {
@@ -64,7 +75,7 @@ func withFields(p *FieldPlanner, fields model.Tuple) *connectors.Record {
 	return &rec
 }
 
-// findAutomated returns the change that automations have made to f, if there is one.
+// findAutomated returns the change that automations have made to f. ok is false if the field has no such change.
 func findAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (a automated, ok bool) {
 	replaced := slices.Contains(p.pass.replaced, f) || changedByEntryWrite(p, f)
 	if !replaced && len(p.Rec.History) == 0 {
@@ -84,15 +95,17 @@ func findAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (a autom
 	if a, ok = undoAutomations(p, f, observed, stop, 0); !ok || sh.Reverting == "" {
 		return a, ok
 	}
+	// The automation has changed values that the agent was about to revert anyway, so the shadow's values count as the earlier
+	// state.
 	if before, _ := model.TupleOf(a.before.Fields, locals); before.Digest() == sh.Reverting {
 		a.before.Fields = model.OverlayFields(a.before.Fields, sh.Observed.Tuple())
 	}
 	return a, true
 }
 
-// changedByEntryWrite reports whether f is a status that changed in the moment between the agent's
-// adding a comment or file and its reading the record back. That is most likely a rule's change, also
-// if the system has no history or runs its rules under a person's name.
+// changedByEntryWrite reports whether f is a status that changed just after the agent added a comment or file, before the agent
+// read the record back. A rule has most likely made such a change, even if the system has no history or runs its rules under a
+// person's name.
 func changedByEntryWrite(p *FieldPlanner, f crdt.Field) bool {
 	in, locals := p.LastWrite, p.Locals(f)
 	if !isPromptReadBack(p, in) || in.Kind != connectors.WriteAddEntry || !isStatus(p, f) || p.Shadow.Field(f).Debounce != nil {
@@ -108,7 +121,8 @@ func changedByEntryWrite(p *FieldPlanner, f crdt.Field) bool {
 	if added < 0 || len(changes) != 1 || changes[0].Actor.Automation {
 		return false
 	}
-	// Such rules reopen or start a ticket. One that is resolved or put on hold in a person's name is that person's work.
+	// Such rules reopen or start a ticket. If a new or started ticket is resolved or put on hold in a person's name, that person
+	// did it.
 	now, _ := p.Observed(f)
 	if statusStep(p, f, p.Shadow.Field(f).Observed.Tuple()) >= 0 && statusStep(p, f, now) < 0 {
 		return false
@@ -117,7 +131,7 @@ func changedByEntryWrite(p *FieldPlanner, f crdt.Field) bool {
 	return delay >= 0 && delay < time.Second
 }
 
-// isPromptReadBack reports whether the write in, which may be nil, has succeeded only just now.
+// isPromptReadBack reports whether the write in, which may be nil, has succeeded and began at most maxWriteTime ago.
 func isPromptReadBack(p *FieldPlanner, in *Intent) bool {
 	return in != nil && in.State == IntentDone && p.Now-in.CalledMillis <= maxWriteTime.Milliseconds()
 }
@@ -125,11 +139,13 @@ func isPromptReadBack(p *FieldPlanner, in *Intent) bool {
 // isStatus reports whether f is the field that says how far the work on a record is.
 func isStatus(p *FieldPlanner, f crdt.Field) bool {
 	field := p.PactField(f)
-	return (field.Type == pact.TypeEnum || field.Type == pact.TypeText) && (f == "status" || f == "state" && field.Type == pact.TypeEnum || p.Sys.Binding.UsesTransitions(f))
+	isEnumOrText := field.Type == pact.TypeEnum || field.Type == pact.TypeText
+	namedLikeStatus := f == "status" || f == "state" && field.Type == pact.TypeEnum
+	return isEnumOrText && (namedLikeStatus || p.Sys.Binding.UsesTransitions(f))
 }
 
-// statusStep returns 0 if local is the status of a new record, 1 if it is the one that the pact lists
-// next, and otherwise -1.
+// statusStep returns 0 if local is the status of a new record, such as "new". It returns 1 for the status that the pact lists
+// next, such as "in_progress". It returns -1 for any other status, and if f is no status.
 func statusStep(p *FieldPlanner, f crdt.Field, local model.Tuple) int {
 	field := p.PactField(f)
 	val, problem := p.Sys.Binding.Get(f, local)
@@ -152,8 +168,10 @@ func statusStep(p *FieldPlanner, f crdt.Field, local model.Tuple) int {
 	return -1
 }
 
-// captureAutomated captures a field that an automation has changed, and reports whether it did. It
-// leaves a change that is shared to the caller.
+// captureAutomated handles a change of f by an automation, if that change is not to be shared. It first captures any edit that a
+// user made before the automation ran. It then keeps the automation's value in the system, or starts to revert it.
+//
+// captured is false if no automation has changed f, or if the change is to be shared. The caller then captures f as usual.
 func captureAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (captured bool) {
 	a, ok := findAutomated(p, f, observed)
 	if !ok {
@@ -175,7 +193,8 @@ func captureAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (capt
 	p.Rec = actual
 	sh := p.Shadow.Fields.Get(f)
 	if !sh.Observed.Equal(before) {
-		return true // a user's edit is held or debounced
+		// The user's earlier edit is held or debounced, so the automation's change has to wait too.
+		return true
 	}
 	if action == AutomationRevert && !sh.Version.ID.IsZero() {
 		startRevert(p, f, observed)
@@ -190,23 +209,31 @@ func captureAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (capt
 
 // Automation describes a change of a scalar or set element by one of the system's rules or bots.
 type Automation struct {
-	Policy   model.AutomationPolicy
-	Receives bool // the binding writes the field
-	MayWrite bool // the pact lets this site write it
+	// Policy is the binding's setting for changes by automations.
+	Policy model.AutomationPolicy
+	// Receives is true if the binding writes the pact's values to the field.
+	Receives bool
+	// MayWrite is true if the pact lets this site change the field.
+	MayWrite bool
 
-	Unsubscribe bool // the field is a consent, and the change is an unsubscribe
-	OptIn       bool // the field is a consent, and the change is anything else
+	// Unsubscribe is true if the field is a consent, and the automation has set it to unsubscribed.
+	Unsubscribe bool
+	// OptIn is true if the field is a consent, and the automation has set it to any other value.
+	OptIn bool
 
-	// Refused means that the change answers the agent's write of this very field. Sharing it would undo a user's edit.
+	// Refused is true if the change answers the agent's write of this very field, as when a rule sets a priority back. Sharing
+	// the change would undo the edit of a user in another system.
 	Refused bool
 
-	// Reaction means that the change follows a write of the agent, and no action of a user. The other
-	// facts are set only for a reaction.
-	Reaction   bool
-	Superseded bool // the pact has a newer version, which is not written yet
-	Historical bool // the agent's writes only copied content from before the sync began
-	// Outdated means that the field is a status, and that the comments which the agent added were made
-	// with that status or before it. An example is the comment that explains a resolution.
+	// Reaction is true if the change follows a write of the agent, and no action of a user. The facts below are set only for a
+	// reaction.
+	Reaction bool
+	// Superseded is true if the pact has a newer version of the field, which the agent has yet to write.
+	Superseded bool
+	// Historical is true if the agent's writes only copied content from before the sync began, such as old comments.
+	Historical bool
+	// Outdated is true if the automation has changed a status because of comments that are no newer than that status. For
+	// example, the agent copies the comment that explains a resolution, and a rule reopens the resolved ticket.
 	Outdated bool
 }
 
@@ -222,7 +249,8 @@ const (
 
 // Decide returns what happens to the change.
 func (a Automation) Decide() AutomationAction {
-	revert := a.Policy == model.AutomationRevert || a.Outdated || a.Reaction && a.OptIn // no rule gives a person's consent
+	// An opt-in that is a reaction is reverted, because no rule can give a person's consent.
+	revert := a.Policy == model.AutomationRevert || a.Outdated || a.Reaction && a.OptIn
 	switch {
 	case a.Unsubscribe:
 		return AutomationShare
@@ -236,7 +264,7 @@ func (a Automation) Decide() AutomationAction {
 	return AutomationShare
 }
 
-// automationReason returns why a change by an automation is not shared, if it is not.
+// automationReason returns the reason that the shadow stores for an automation's change that is not shared.
 func automationReason(p *FieldPlanner) shadow.Unshared {
 	if sharesAutomations(p) {
 		return shadow.UnsharedReaction
@@ -244,12 +272,13 @@ func automationReason(p *FieldPlanner) shadow.Unshared {
 	return shadow.UnsharedAutomation
 }
 
+// sharesAutomations reports whether the binding's policy is to share the changes of automations, which is the default.
 func sharesAutomations(p *FieldPlanner) bool {
 	return p.Sys.OnAutomation == "" || p.Sys.OnAutomation == model.AutomationShare
 }
 
-// inspectAutomated gathers the facts about a change of f from before to observed. For a reaction, it
-// sets p.pass.backdated. want is the pact's version.
+// inspectAutomated gathers the facts about the change a, which took f from before to observed. want is the pact's version of f.
+// For a reaction, it also stores the edit time to use in p.pass.backdated.
 func inspectAutomated(p *FieldPlanner, f crdt.Field, a automated, before, observed model.Tuple, want *Register) Automation {
 	field, known := p.Pact.FieldForRegister(f)
 	facts := Automation{
@@ -270,17 +299,20 @@ func inspectAutomated(p *FieldPlanner, f crdt.Field, a automated, before, observ
 	sh, past := p.Shadow.Fields.Get(f), backfilledUntil(p)
 	facts.Reaction, facts.Historical = true, past > 0 && c.millis <= past
 	facts.Superseded = facts.Receives && compareVersion(want, sh.Version) == VersionNewer
-	// A rule that ran inside an update reacted to that. And each entry explains only one reaction.
+	// A rule that ran inside an update has reacted to the update, and not to a comment or file.
 	inUpdate := p.LastWrite != nil && !p.LastWrite.IsEntryWrite() && (a.newest < 0 || p.Rec.History[a.newest].Actor == OwnRule)
+	// The change is harmless if the field's new value still stands for the pact's value.
 	harmless := sh.Observed.Equal(before) && mapsTo(p, f, observed, want)
-	// An old comment does not start an old ticket either: the copy would differ from its source for good.
+	// An old comment must not move an old ticket out of its first status either: the copy would differ from its source for good.
 	chosen := isChosenStatus(p, f, before, want) || facts.Historical && isStatus(p, f)
+	// Each comment or file explains only one reaction, so the agent reverts at most once for each.
 	if !inUpdate && !harmless && sh.Reverts < c.entries && chosen {
 		// The order of the agent's own writes is known even if the sites' clocks differ.
 		copiedFirst := sh.Observed.Equal(before) && !p.IsOwnAuthor(sh.Version.ID.Author) && c.copiedMillis <= sh.WroteMillis
 		facts.Outdated = copiedFirst || c.entryMillis <= statusDeadline(p, f, a.before, before)
 	}
-	// The reaction is dated at its cause, so that it loses to an edit that a user made along with that.
+	// The reaction is dated at its cause. If a user wrote a comment and edited the field in one action, the user's edit then
+	// wins.
 	caused := time.UnixMilli(c.millis + p.Self.AheadMillis).Add(p.ClockAhead - sameAction)
 	SetInMap(&p.pass.backdated, f, at.Add(-min(max(at.Sub(caused), 0), maxReactionDelay)))
 	return facts
@@ -291,20 +323,22 @@ func refusesWrite(p *FieldPlanner, f crdt.Field, a automated) bool {
 	if a.newest < 0 {
 		return slices.Contains(p.pass.replaced, f)
 	}
-	if c := p.Rec.History[a.newest]; c.Actor == OwnRule { // at any other time, it may be a person with the agent's account
+	// The change must be close to the write. At any later time, a person may have made it under the agent's account.
+	if c := p.Rec.History[a.newest]; c.Actor == OwnRule {
 		return isWriting(p.LastWrite, f) && c.At.Sub(time.UnixMilli(p.Shadow.Field(f).WroteMillis)) <= time.Second
 	}
 	return FollowsOwnWriteOf(p.Rec, a.newest, p.Locals(f), maxReactionDelay)
 }
 
-// isChosenStatus reports whether local is a status other than that of a new record, or the value of
-// another enum that has been edited. want is the pact's version of f.
+// isChosenStatus reports whether somebody has chosen the value local. For a status, that is any value but the status of a new
+// record. For any enum, it is also true if the pact's version, want, is an edit of an earlier version.
 func isChosenStatus(p *FieldPlanner, f crdt.Field, local model.Tuple, want *Register) bool {
 	return p.PactField(f).Type == pact.TypeEnum && !want.Op.Base.Pred.IsZero() || isStatus(p, f) && statusStep(p, f, local) != 0
 }
 
-// statusDeadline returns the time, on the hub's clock, up to which a comment is not a response to the
-// status local, which f has in rec: until the status was set in this system, or as part of the same action.
+// statusDeadline returns the time, on the hub's clock, up to which a comment cannot be a response to the status local. That is
+// about the time at which the status was set in this system. If another agent has sent the status, comments from the same action
+// as the status change are covered too. rec is the record in which f has that status.
 func statusDeadline(p *FieldPlanner, f crdt.Field, rec *connectors.Record, local model.Tuple) int64 {
 	sh, toHub := p.Shadow.Fields.Get(f), -p.ClockAhead.Milliseconds()-p.Self.AheadMillis
 	if sh.Observed.Equal(local) && !p.IsOwnAuthor(sh.Version.ID.Author) {
@@ -317,18 +351,23 @@ func statusDeadline(p *FieldPlanner, f crdt.Field, rec *connectors.Record, local
 	return at - MinClockCorrection.Milliseconds()
 }
 
-// cause describes the agent's writes to which an automation may have reacted. Its times are when users
-// made the newest of the written changes, on the hub's clock. They are 0 for notes.
+// cause describes the agent's writes to which an automation may have reacted.
 type cause struct {
-	found        bool
-	millis       int64
-	entries      uint64 // how many of the writes added a comment, a file or a note
-	entryMillis  int64
-	copiedMillis int64 // when the agent added the last of these entries, on the system's clock
+	// found is true if there is such a write.
+	found bool
+	// millis is when a user made the newest of the changes that the agent has written, on the hub's clock. It is 0 if the agent
+	// has only added notes.
+	millis int64
+	// entries counts the writes that added a comment, a file or a note.
+	entries uint64
+	// entryMillis is like millis, but only for comments and files.
+	entryMillis int64
+	// copiedMillis is when the agent added the last of those comments and files, on the system's clock.
+	copiedMillis int64
 }
 
-// findCause returns the agent's writes between two times on the system's clock. It finds none if a
-// person added an entry under the agent's account in that time.
+// findCause returns the agent's writes between two times on the system's clock. It returns a zero cause if a person added a
+// comment or file under the agent's account in that time.
 func findCause(p *FieldPlanner, from, to time.Time) (c cause) {
 	within := func(e *connectors.Entry) bool {
 		return !e.At.Before(from) && !e.At.After(to.Add(MinClockCorrection))
@@ -362,14 +401,19 @@ func findCause(p *FieldPlanner, from, to time.Time) (c cause) {
 	return c
 }
 
-// Replacement describes a write of a choice, such as a status or a person, for which the system stored
-// another one without recording a second change.
+// Replacement describes a write of a choice, such as a status or a person, for which the system stored another choice. The
+// history does not show the replacement as a second change.
 type Replacement struct {
-	Create    bool
-	Unchanged bool // an update left the previous value
-	Valid     bool // the stored value converts to a pact value other than null
-	// Initial means that the status of a new record was written, and Started that the next one was stored.
-	Initial, Started bool
+	// Create is true if the write created the record.
+	Create bool
+	// Unchanged is true if the write was an update, and the field still has its previous value.
+	Unchanged bool
+	// Valid is true if the stored value converts to a pact value other than null.
+	Valid bool
+	// Initial is true if the agent wrote the status of a new record, such as New.
+	Initial bool
+	// Started is true if the system stored the status that follows that first status, such as In Progress.
+	Started bool
 }
 
 // ByRule reports whether a rule chose the stored value, which needs no operator. Otherwise the system may
@@ -379,15 +423,17 @@ func (r Replacement) ByRule() bool {
 	case !r.Valid:
 		return false
 	case r.Create:
-		return r.Initial // no system needs a permission or a transition for that status
+		// No system needs a permission or a transition for the first status, so only a rule can have replaced it.
+		return r.Initial
 	case r.Unchanged:
-		return r.Initial && r.Started // as in "an assigned ticket is in progress"
+		// An example is the rule "an assigned ticket is in progress".
+		return r.Initial && r.Started
 	}
 	return true
 }
 
-// shareIfUnset sends a value that the system gave to a new copy, if the pact never had one for f. The
-// op is dated at the record's creation, so that any user's edit wins over it.
+// shareIfUnset sends a value that the system gave to a new copy, such as a default assignee, if the pact never had a value for f.
+// The op is dated at the record's creation, so that any user's edit wins over it.
 func shareIfUnset(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	want := desiredRegister(p, f)
 	if field, ok := p.Pact.FieldForRegister(f); !ok || !want.IsZero() || !sendsField(p, f) || !field.MayWrite(p.Config.Site) {
@@ -406,8 +452,9 @@ func shareIfUnset(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	emitEdit(p, f, observed, val, editBase{}, EditTime{At: life.Op.Stamp.Time().Add(p.ClockAhead), Class: crdt.EvidenceHistory})
 }
 
-// setBySystem reports whether a field that a create left out was then set by an automation, has a default
-// assignee, or is a generated column. Other defaults count as the system's form of an empty field.
+// setBySystem reports whether the system has chosen the value of a field that a create left out. That is the case if the history
+// has a change of the field, if the field is a person such as a default assignee, or if it is a computed column. Other defaults
+// count as the system's form of an empty field.
 func setBySystem(p *FieldPlanner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	_, changed := lastChangeOf(p, f)
@@ -430,16 +477,17 @@ func storedValue(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tup
 	return observed
 }
 
-// replacedOnWrite reports whether the system stored another choice than the one that was
-// written. Texts, numbers and times are left out, because systems normalize them.
+// replacedOnWrite reports whether the system stored another choice than the agent wrote in w. It is false for texts, numbers and
+// times, because systems normalize such values.
 func replacedOnWrite(p *FieldPlanner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
 	field := p.PactField(f)
 	choice := len(field.Choices()) > 0 || field.Type == pact.TypePerson || field.Type == pact.TypeBool
 	return choice && valueIgnored(p, f, stored, model.Overlay(stored, w.Writes))
 }
 
-// replacedByRule reports whether the other choice that the system stored for w is a rule's change. If
-// the binding reverts such changes, writing again would have the same result, so it is not one.
+// replacedByRule reports whether the system stored another choice than w wrote, and that counts as a rule's change. It never
+// counts as such if the binding reverts the changes of automations, because writing again would have the same result. Nor does it
+// for a consent, or for a field that depends on a status.
 func replacedByRule(p *FieldPlanner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
 	if !replacedOnWrite(p, f, w, stored) || p.Sys.OnAutomation == model.AutomationRevert || isRanked(p, f) || statusOf(p, f) != "" {
 		return false

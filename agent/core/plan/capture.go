@@ -13,14 +13,22 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file finds the edits that users have made in a system, and turns them into ops. [Capture] is the entry point. For each
+// field whose local value differs from its shadow, inspectChange gathers the facts, [Change.Decide] decides whether the change is
+// an edit, and captureChange carries the decision out. The functions from checkAndEmitEdit on send an edit.
+//
+// Throughout, observed holds the local values of the field f as they were just read. One shared field may be mapped to several
+// local fields, such as a status and a resolution.
+
 // Unsettled lists the local values that [Capture] has neither sent nor accepted. [Update] needs it.
 type Unsettled struct {
 	Debounced []crdt.Field               // the fields whose edits are being debounced
 	Reverts   map[crdt.Field]model.Tuple // the local values to write back over an automation's change
 }
 
-// Capture compares a read with the shadow, and turns the local edits into ops. open is the record's open write, or
-// nil; its fields are skipped. replaced is the result of [DetectLateUpdates] and [Confirm] for the same read.
+// Capture compares a read with the shadow, and turns the local edits into ops. open is the record's open write, or nil; its
+// fields are skipped. replaced lists the fields for which a rule of the system has stored another value than the agent wrote, as
+// [DetectLateUpdates] and [Confirm] have found for the same read.
 func Capture(p *FieldPlanner, open *Intent, replaced []crdt.Field) Unsettled {
 	p = newPass(p)
 	p.pass.replaced, p.pass.outsideMassEdit = replaced, isOutsideMassEdit(p)
@@ -60,8 +68,9 @@ func matchesShadow(p *FieldPlanner, f crdt.Field, locals []string) bool {
 	return sh.Debounce == nil && sh.Reverting == "" && sh.Observed.Matches(p.Rec.Fields, locals)
 }
 
-// beginCapture returns the local values of a field that may have changed. It reports false if the system did not
-// return them, or if they are an automation's change that is not shared, which it then handles.
+// beginCapture returns the local values of a field that may have changed. ok is false if the caller has nothing left to do: the
+// system did not return the values, the agent is reverting them, or they are an automation's change that is not shared.
+// beginCapture handles the last two cases itself.
 func beginCapture(p *FieldPlanner, f crdt.Field) (observed model.Tuple, ok bool) {
 	observed, ok = p.Observed(f)
 	return observed, ok && !continueRevert(p, f, observed) && !captureAutomated(p, f, observed)
@@ -77,7 +86,8 @@ func captureValue(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 		closeHoldIfReverted(p, f)
 		return
 	}
-	if sh.Debounce == nil && atIntermediateStatus(p, f, observed) && !changedByUser(p, b.Locals(f)) { // a transition by the agent that took effect late
+	if sh.Debounce == nil && atIntermediateStatus(p, f, observed) && !changedByUser(p, b.Locals(f)) {
+		// The change is one of the agent's own workflow transitions, which took effect late.
 		recordIntermediateStatus(p, f, observed, p.systemNow())
 		continueRevert(p, f, observed)
 		return
@@ -90,17 +100,20 @@ func captureValue(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 
 // captureChange handles a field whose local values differ from its shadow.
 func captureChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
-	if awaitsClearing(p, f) { // the repair came before the poll that reports the edit
+	if awaitsClearing(p, f) {
+		// A repair has discarded the value before a poll reported the edit. Update empties the field.
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedDiscarded)
 		return
 	}
 	c, sh := inspectChange(p, f, observed), p.Shadow.Fields.Get(f)
 	action := c.Decide()
-	if restoresAtOnce(p, f) && (action == CaptureUnsent || action == CaptureHoldUnmapped || action == CaptureIgnore && !isEmpty(observed)) {
+	staysLocal := action == CaptureUnsent || action == CaptureHoldUnmapped || action == CaptureIgnore && !isEmpty(observed)
+	if restoresAtOnce(p, f) && staysLocal {
 		revertToPactValue(p, f, observed)
 		return
 	}
-	// No hold or brake may delay the write of a value that the edit cannot replace anyway.
+	// An edit of a consent cannot replace an unsubscribe that it has not seen. The edit is discarded here, so that no hold or
+	// brake delays the write of the unsubscribe.
 	if (action == CaptureEmit || action == CaptureHoldLateWrite) && isOverruled(p, f, editBase{version: sh.Version}) && !prevails(p, f, observed) {
 		overrule(p, f, observed)
 		return
@@ -164,21 +177,38 @@ func captureChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 
 // Change describes a scalar or set element whose local value differs from its shadow.
 type Change struct {
-	Sends      bool // the binding sends the field
-	HasValue   bool // the shadow has a local value
-	HasVersion bool // the shadow has a version
+	// Sends is true if the binding sends the field, and no other sync keeps its value from being passed on.
+	Sends bool
+	// HasValue is true if the shadow has a local value of the field.
+	HasValue bool
+	// HasVersion is true if the shadow has a version of the field.
+	HasVersion bool
 
-	Unmappable bool // the binding cannot convert the local value
-	Hidden     bool // it is the same person, whose address the system has stopped returning
-	OwnPerson  bool // it is a person who cannot be identified, or removes one whom the pact does not have
-	SameValue  bool // it stands for the same pact values as the shadow's local value, or more
-	EqualsPact bool // it converts to the pact's current value
-	LateWrite  bool // a write that timed out had this value, and no history identifies the author
-	FreeText   bool // the field is a text, so that a user is unlikely to enter that value too
-	Echo       bool // see [Echo]
-	Stopped    bool // it has a user's edit, but also a value that another sync does not pass on
-	Stale      bool // the system suspects that it is no edit, and the binding can write the pact's value again
-	// Substituted means that the agent's write of another field has made the system choose the nearest value.
+	// Unmappable is true if the binding cannot convert the local value. The facts below are then not set.
+	Unmappable bool
+	// Hidden is true if the field still has the same person, but the system has stopped returning the e-mail address.
+	Hidden bool
+	// OwnPerson is true if the new value is a person who cannot be identified, or if the change removes a person whom the pact
+	// does not have.
+	OwnPerson bool
+	// SameValue is true if the new value stands for every pact value that the shadow's value stands for. For example, a ticket
+	// has moved between two statuses that both map to "in progress".
+	SameValue bool
+	// EqualsPact is true if the new value converts to the pact's current value.
+	EqualsPact bool
+	// LateWrite is true if a write that timed out had the new value, and no history shows who has set the value.
+	LateWrite bool
+	// FreeText is true if the field is a text, so that a user is unlikely to have entered the value of a late write.
+	FreeText bool
+	// Echo is true if the agent's own write has caused the change; see [Echo].
+	Echo bool
+	// Stopped is true if a user has edited the field, but it also has a local value that another sync does not pass on.
+	Stopped bool
+	// Stale is true if the system suspects that the change is no edit, and the binding can write the pact's value again. For
+	// example, a user has saved a form that was opened before the agent's write.
+	Stale bool
+	// Substituted is true if the agent's write of another field has made the system choose the nearest value. For example, a task
+	// has become a subtask, because the agent has given it a parent.
 	Substituted bool
 }
 
@@ -191,11 +221,11 @@ const (
 	CaptureInitialSync   CaptureAction = "initial sync"    // see [InitialScalar] and [InitialElement]
 	CaptureAdopt         CaptureAction = "adopt"           // the value represents the pact's version
 	CaptureEcho          CaptureAction = "echo"            // the agent's own write caused the change
-	CaptureStale         CaptureAction = "stale"           // write the pact's value again, and keep this one as a conflict
-	CaptureSubstitute    CaptureAction = "substitute"      // the value is the local form of the shared one
+	CaptureStale         CaptureAction = "stale"           // write the pact's value again, and keep the local value for a restore
+	CaptureSubstitute    CaptureAction = "substitute"      // the value is the local form of the shared value
 	CaptureLateWrite     CaptureAction = "late write"      // confirm the write that timed out
-	CaptureNoChange      CaptureAction = "no change"       // close the hold of an earlier edit
-	CaptureIgnore        CaptureAction = "ignore"          // leave holds as they are
+	CaptureNoChange      CaptureAction = "no change"       // send nothing, and close the hold of an earlier edit
+	CaptureIgnore        CaptureAction = "ignore"          // send nothing, and leave holds as they are
 	CaptureKeepPerson    CaptureAction = "keep person"     // the change concerns only this site
 	CaptureUnsent        CaptureAction = "unsent"          // report an edit that the binding does not send
 	CaptureHoldUnmapped  CaptureAction = "hold unmapped"   // the value cannot be converted
@@ -243,11 +273,15 @@ func (c Change) Decide() CaptureAction {
 // change holds the facts about a changed field, and the values that acting on them requires.
 type change struct {
 	Change
-	val     value.Value    // the local value, converted
-	problem *model.Problem // set if Unmappable
-	want    *Register      // the pact's version
-	late    *Intent        // set if LateWrite
-	// wanted is the value of want, if that is readable.
+	// val is the local value, converted for the pact.
+	val value.Value
+	// problem is why the conversion has failed. It is set if Unmappable is true.
+	problem *model.Problem
+	// want is the pact's version of the field.
+	want *Register
+	// late is the write that timed out. It is set if LateWrite is true.
+	late *Intent
+	// wanted is the value of want. It is valid only if readable is true.
 	wanted   value.Value
 	readable bool
 }
@@ -266,18 +300,22 @@ func inspectChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) (c chang
 		return c
 	}
 	c.Hidden, c.Stopped = addressHidden(p, f, observed), stopsOwnEdit(p, f)
-	refused := sh.Unshared == shadow.UnsharedReaction && isStatus(p, f) // the pact lacks what the shadow's value stands for
+	// If a rule of the system has set the shadow's status, the pact never got that status. A change to a status with the same
+	// meaning is then still an edit.
+	refused := sh.Unshared == shadow.UnsharedReaction && isStatus(p, f)
 	c.SameValue = c.HasValue && !refused && keepsMeaning(p, f, sh.Observed.Tuple(), observed, c.val)
 	c.want = desiredRegister(p, f)
 	c.wanted, c.readable = c.want.readable()
 	c.val = restoreTruncatedEnd(p, f, observed, c.val)
 	c.late, c.Stale, c.Substituted = lateWriterOf(p, f, observed), isStale(p, f), wasSubstituted(p, f)
 	c.LateWrite, c.FreeText, c.Echo = c.late != nil, isFreeText(p, f), isEchoOfOwnWrite(p, f, sh, observed)
-	// A user's unsubscribe is sent even if the pact has one, because an opt-in may already follow that.
+	// A user's unsubscribe is sent even if the pact already has an unsubscribe, because an opt-in may already follow the pact's.
 	repeats := c.HasValue && c.Sends && !c.LateWrite && !c.Echo && prevails(p, f, observed)
 	c.EqualsPact = !repeats && c.readable && (c.wanted.Equal(withUnmappedParts(p, f, c.val, c.want)) || standsForVersion(p, f, observed, c.want))
 	if c.HasValue && c.Sends && (c.SameValue || c.EqualsPact) && changesPair(p, f, sh.Observed.Tuple(), observed) {
-		// The other system tells the two apart, so this is an edit unless the agent was about to write it.
+		// The old or the new value is paired directly with a value of the other system, so that system tells the two values
+		// apart. The change is therefore an edit, unless the agent was about to write the new value or the pact has exactly that
+		// value.
 		isDue := compareVersion(c.want, sh.Version) == VersionNewer && needsNoWrite(p, f, c.wanted, observed)
 		c.SameValue, c.EqualsPact = false, c.EqualsPact && (isDue || c.wanted.Equal(c.val))
 	}
@@ -286,8 +324,8 @@ func inspectChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) (c chang
 	return c
 }
 
-// checkAndEmitEdit calls emitEdit for an edit of the shadow's version. It holds the edit instead if
-// it cannot be merged into the pact's version, is part of a sync loop, or is stopped by the brake.
+// checkAndEmitEdit sends an edit that a user has made on the shadow's version. It holds the edit instead if the edit cannot be
+// merged into the pact's version, is part of a sync loop, or is stopped by the brake.
 func checkAndEmitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *change) {
 	sh, when := p.Shadow.Fields.Get(f), editTimeOf(p, f, observed)
 	val, problem := mergeLossyEdit(p, f, observed, c)
@@ -302,7 +340,8 @@ func checkAndEmitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *ch
 		when.At = at
 	}
 	reportSharedAccount(p, f)
-	if !p.Sys.Binding.Receives(f) && compareVersion(c.want, sh.Version) == VersionNewer { // that version is never written here
+	if !p.Sys.Binding.Receives(f) && compareVersion(c.want, sh.Version) == VersionNewer {
+		// The pact's newer version is never written to this system, so the edit replaces it without a conflict.
 		emitEditOver(p, f, observed, val, c.want, when)
 		return
 	}
@@ -312,15 +351,17 @@ func checkAndEmitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *ch
 // editBase is the version that an edit was made on.
 type editBase struct {
 	version shadow.Version
-	// inDoubt means that it is unknown which version the user saw. The op gets the lowest possible
-	// base, no predecessor, and a stamp above every candidate version.
+	// inDoubt is true if it is unknown which version the user saw. The op then gets the lowest possible base, no predecessor, and
+	// a stamp above every candidate version.
 	inDoubt bool
-	above   crdt.Stamp // the op gets a higher stamp
+	// above is a stamp that the op's stamp must exceed.
+	above crdt.Stamp
 }
 
 // emitEdit emits a local edit with emitFieldOp, and stores the new version in the shadow.
 func emitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when EditTime) {
-	// Clearing the field is no choice against a value that prevails, even if the user has seen that.
+	// An edit of a consent yields to an unsubscribe that it has not seen. Clearing the field is no opt-in, so it yields even if
+	// the user has seen the unsubscribe.
 	if KindOf(p.Pact, f).rank(val) == RankYields && isOverruled(p, f, editBase{version: base.version, inDoubt: base.inDoubt || val.IsNull()}) {
 		overrule(p, f, observed)
 		return
@@ -342,8 +383,8 @@ func finishEdit(p *FieldPlanner, f crdt.Field) {
 	p.Do(WakeOtherSystems)
 }
 
-// emitFieldOp validates a value and emits its op, without updating the shadow. It returns the version
-// that the shadow must have, or false if it opened a hold instead.
+// emitFieldOp validates a value and emits its op, without updating the shadow. It returns the version that the shadow must have.
+// It returns false if it has opened a hold instead.
 func emitFieldOp(p *FieldPlanner, f crdt.Field, val value.Value, base editBase, when EditTime) (shadow.Version, bool) {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok || !field.MayWrite(p.Config.Site) {
@@ -356,6 +397,7 @@ func emitFieldOp(p *FieldPlanner, f crdt.Field, val value.Value, base editBase, 
 		holdLocalEdit(p, f, pact.ReasonValue, err.Error(), false)
 		return shadow.Version{}, false
 	}
+	// onto is set if the edit was applied on top of a merge that the agent has yet to write to the system.
 	var onto *Register
 	if !base.inDoubt {
 		val, onto = rebaseEdit(p, field, val, base.version)
@@ -372,7 +414,9 @@ func emitFieldOp(p *FieldPlanner, f crdt.Field, val value.Value, base editBase, 
 		op.Above = max(op.Above, want.Op.Stamp)
 	}
 	if val.IsNull() && p.Shadow.Field(f).PartnerHasOwn {
-		op.Base.Origin = crdt.Position{} // the user has seen only the predecessor; see seenByAuthor
+		// The system could not store the last person that it received, so the user has seen only the op's predecessor; see
+		// seenByAuthor.
+		op.Base.Origin = crdt.Position{}
 	}
 	if base.inDoubt {
 		op.Base.Pred, version = crdt.OpID{}, shadow.Version{}

@@ -12,17 +12,26 @@ import (
 	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
-// syncNewColumn is the initial sync of a field of a linked row with a primary key, as after a column was added. It
-// reports false if the rules for other records apply.
+// This file handles changes to the columns of a synced table. If a column is added, its rows get a default that nobody has
+// chosen, and that must not overwrite a real value at another site; see syncNewColumn. If a column is renamed, the shadow follows
+// it; see followRename.
+
+// syncNewColumn is the initial sync of one field of a linked row with a primary key, as after a column was added. A real value
+// wins over a default. Two different real values are held, unless the binding has a policy for the initial sync.
+//
+// val is the converted local value, and want is the pact's version. decided is false if the usual rules for an initial sync
+// apply.
 func syncNewColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, want *Register) (decided bool) {
 	field, known := p.Pact.Field(f)
-	if !known || !p.Pact.PrimaryKey || p.IsRebuilding() || val.IsNull() || isRanked(p, f) || p.Sys.Binding.UsesNumberOrURL(f) {
+	isRowField := known && p.Pact.PrimaryKey
+	if !isRowField || p.IsRebuilding() || val.IsNull() || isRanked(p, f) || p.Sys.Binding.UsesNumberOrURL(f) {
 		return false
 	}
 	when, unset := editTimeOf(p, f, observed), isDefault(field, val)
 	shared, readable := want.readable()
 	switch {
-	case want.IsZero() && unset: // the other sites may have no such default
+	case want.IsZero() && unset:
+		// The default is sent, because the other sites may have no such default.
 		emitEdit(p, f, observed, val, editBase{}, defaultTime())
 		return true
 	case !readable:
@@ -33,28 +42,31 @@ func syncNewColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val valu
 		return true
 	case field.Column != nil && field.Column.Generate != "":
 		return false // a default such as the current time looks like any other value
-	case want.Op.Base == (crdt.Base{}) && isDefault(field, shared): // with a base, a user has set it
+	case want.Op.Base == (crdt.Base{}) && isDefault(field, shared):
+		// The pact has only another site's default. If its version had a base, a user would have chosen the value.
 		emitEditOver(p, f, observed, val, want, when)
 		return true
 	case p.Sys.OnInitialSync != "":
 		return false
 	}
 	if needsNoWrite(p, f, shared, observed) {
-		return false // writing it would change nothing
+		return false // writing the pact's value would change nothing
 	}
 	holdMismatch(p, f)
 	return true
 }
 
-// followRename moves the shadow of f to the column that its rule now reads, so that a value which has changed
-// meanwhile is an edit. It reports false for an empty or default value, because the column may be a new one.
+// followRename moves the shadow of f to the column that the binding now reads for f, so that a value which has changed meanwhile
+// counts as an edit. It reports whether it has moved the shadow. It does not if the value has changed to an empty or default
+// value, because the column may then be new and not renamed.
 func followRename(p *FieldPlanner, f crdt.Field) bool {
 	field, known := p.Pact.Field(f)
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
 	before := sh.Observed.Tuple()
 	observed, complete := p.Observed(f)
-	if !known || !complete || !field.Exact && !p.Pact.PrimaryKey || !KindOf(p.Pact, f).Versioned() || f.IsPart() ||
-		len(before) != 1 || len(locals) != 1 || !p.Sys.Binding.Sends(f) {
+	isScalarColumn := known && (field.Exact || p.Pact.PrimaryKey) && KindOf(p.Pact, f).Versioned() && !f.IsPart()
+	hasOneLocal := len(before) == 1 && len(locals) == 1
+	if !isScalarColumn || !complete || !hasOneLocal || !p.Sys.Binding.Sends(f) {
 		return false
 	}
 	sh.Observed = shadow.ValuesOf(model.Tuple{{Name: locals[0], Value: before[0].Value}})
@@ -65,8 +77,8 @@ func followRename(p *FieldPlanner, f crdt.Field) bool {
 	return true
 }
 
-// isDefault reports whether a row may have v only because the column of f was added to it: v is null, an empty text
-// or the constant default of the pact's column. A NOT NULL column without one is filled with zero or false.
+// isDefault reports whether a row may have v only because the column of f was added to it: v is null, an empty text or the
+// constant default of the pact's column. For a NOT NULL column without a declared default, zero and false count as the default.
 func isDefault(f *pact.Field, v value.Value) bool {
 	text, ok := literal.Format(v)
 	switch {
@@ -96,11 +108,11 @@ func isDefault(f *pact.Field, v value.Value) bool {
 		return strings.TrimRight(text, " ") == constant
 	}
 	parsed, isJSON := literal.ParseJSON(constant)
-	return isJSON && (parsed.Equal(v) || literal.SameJSON(parsed, v)) || constant == "{}" && text == "[]" // the latter is an empty array
+	return isJSON && (parsed.Equal(v) || literal.SameJSON(parsed, v)) || constant == "{}" && text == "[]" // "{}" is SQL's empty array
 }
 
-// defaultTime returns the edit time for a row's value that is only the default of a new column. It is before 1970 on
-// every clock, so the op has the lowest stamp and loses to any other site's value. That conflict closes by itself.
+// defaultTime returns the edit time for a row's value that is only the default of a new column. The time is before 1970 on every
+// clock, so the op has the lowest stamp and loses to any other site's value. The agent closes that conflict by itself.
 func defaultTime() EditTime {
 	return EditTime{At: time.Date(1900, time.January, 1, 0, 0, 0, 0, time.UTC), Class: crdt.EvidencePoll}
 }

@@ -10,19 +10,29 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file serves "entente verify" and the sweep. [Compare] finds the fields in which a local record differs from the pact, and
+// gives a reason for each: the change may be on its way, held, intended by a setting, or a drift that nothing would correct.
+// [Distrust] starts the repair of a field.
+
 // Difference is a field whose local value does not represent the pact's.
 type Difference struct {
-	Field  crdt.Field // for a set, the register of the element
+	// Field is the field that differs. For a set, it is the register of the element.
+	Field  crdt.Field
 	Reason verified.Reason
-	Code   string // the shadow.Unshared for verified.Kept, and for verified.Drifted if a rule is the cause; otherwise ""
-	// Outgoing means that the local value is to be sent, for verified.Drifted.
+	// Code is the shadow.Unshared that says why the local value was not shared. It is set for verified.Kept, and for
+	// verified.Drifted if a rule of the system is the cause.
+	Code string
+	// Outgoing is true if a repair is to send the local value, and not to overwrite it. It is set only for verified.Drifted.
 	Outgoing bool
-	Hold     model.Hold // for verified.Held; it may not be open yet
+	// Hold is set for verified.Held. The hold may not be open yet.
+	Hold model.Hold
 }
 
-// Compare returns the mapped fields in which a read differs from the pact, and explains each by what [Capture] and
-// [Update] would do about it. open is the record's open write, or nil. Fields that the read lacks are left out. The
-// plan has only needs.
+// Compare returns the mapped fields in which a read differs from the pact. Fields that the read lacks are left out. open is the
+// record's open write, or nil.
+//
+// To explain each difference, Compare runs the rules of [Capture] and [Update], and looks at what they would do. The caller must
+// therefore discard the planner's actions.
 func Compare(p *FieldPlanner, open *Intent) []Difference {
 	p = newPass(p)
 	var differing []Difference
@@ -41,7 +51,8 @@ func Compare(p *FieldPlanner, open *Intent) []Difference {
 	}
 	firstSeq := p.NextSeq
 	captureFields(p, open)
-	for i := range differing { // capturing may have cleared the version in a shadow
+	// The update must treat each differing field as outdated, even if the field's shadow has the pact's version.
+	for i := range differing {
 		p.pass.suspects = append(p.pass.suspects, differing[i].Field)
 	}
 	p.EditShadow().SplitWrites = false
@@ -61,7 +72,7 @@ func (scalar) agrees(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	return mapsTo(p, f, observed, r)
 }
 
-// hasOpSince reports whether the planner has emitted an op of f with the sequence number first or a later one.
+// hasOpSince reports whether the planner has emitted an op of f whose sequence number is at least first.
 func hasOpSince(p *FieldPlanner, f crdt.Field, first crdt.Seq) bool {
 	return slices.ContainsFunc(p.actions, func(a Action) bool {
 		emit, ok := a.(Emit)
@@ -69,8 +80,8 @@ func hasOpSince(p *FieldPlanner, f crdt.Field, first crdt.Seq) bool {
 	})
 }
 
-// explain returns why f differs, once p has captured and updated the record. The flags state whether the open write sets f, whether
-// the update would write f, and whether the capture would send it.
+// explain returns why f differs, once p has captured and updated the record. writing is true if the open write sets f. planned is
+// true if the update would write f. emitted is true if the capture would send f. The first case that applies wins.
 func explain(p *FieldPlanner, f crdt.Field, writing, planned, emitted bool) Difference {
 	b, sh, r := p.Sys.Binding, p.Shadow.Fields.Get(f), sourceRegister(p, f)
 	problem, version, versioned := r.Problem, compareVersion(r, sh.Version), KindOf(p.Pact, f).Versioned()
@@ -94,7 +105,8 @@ func explain(p *FieldPlanner, f crdt.Field, writing, planned, emitted bool) Diff
 		d.Reason = verified.Unwritten
 	case sh.Unshared == shadow.UnsharedDiscarded:
 		d.Reason = verified.Accepted
-	case sh.Person != shadow.PersonShared, isUnidentified(p, f, observed), isPerson(p, f) && hasUnmappedPerson(p, f, observed): // unmapped
+	case sh.Person != shadow.PersonShared, isUnidentified(p, f, observed), isPerson(p, f) && hasUnmappedPerson(p, f, observed):
+		// The field has a person whom the pact does not have, or whom the binding cannot map.
 		d.Reason, d.Code = verified.Kept, string(shadow.UnsharedPerson)
 	case p.Origin.Undecided && b.Sends(f) && !sendsField(p, f):
 		d.Reason = verified.Withheld
@@ -122,14 +134,15 @@ func explain(p *FieldPlanner, f crdt.Field, writing, planned, emitted bool) Diff
 	return d
 }
 
-// passesNow reports whether the value of f has stayed behind, although the sync that wrote it now passes its changes on.
-// A repair must send that value. Writing the pact's older value would undo the edit in the other sync too.
+// passesNow reports whether another sync wrote the value of f while it did not pass its changes on to this sync, and now does
+// pass them on. A repair must send that value. Writing the pact's older value would undo the edit in the other sync too.
 func passesNow(p *FieldPlanner, f crdt.Field) bool {
 	return p.Shadow.Field(f).Unshared == shadow.UnsharedOneWay && sendsField(p, f) &&
 		slices.ContainsFunc(p.Origin.Links, func(l NeighborLink) bool { return l.Passes && l.Shadow != nil })
 }
 
-// ruleOf returns the field whose rule converts the register f.
+// ruleOf returns the field whose rule in the binding converts the register f. That is the set for an element of a set, and
+// otherwise f.
 func ruleOf(f crdt.Field) crdt.Field {
 	if set, ok := f.ElementOf(); ok {
 		return set
@@ -137,14 +150,15 @@ func ruleOf(f crdt.Field) crdt.Field {
 	return f
 }
 
-// isKeptBySetting reports whether the present settings are the reason that the local value of f was not shared. Any other
-// value that the agent has kept to itself is compared like one that it took for synced.
+// isKeptBySetting reports whether the present settings explain why the local value of f was not shared, as when the binding does
+// not send f. If they do not, the value is compared as if the agent had taken it for synced.
 func isKeptBySetting(p *FieldPlanner, f crdt.Field) bool {
 	field, known := p.Pact.FieldForRegister(f)
 	switch why := p.Shadow.Field(f).Unshared; {
 	case why == "":
 		return false
-	case !sendsField(p, f), known && !field.MayWrite(p.Config.Site), why == shadow.UnsharedInitial: // on_initial_sync, or a link
+	case !sendsField(p, f), known && !field.MayWrite(p.Config.Site), why == shadow.UnsharedInitial:
+		// UnsharedInitial comes from the setting on_initial_sync, or from the linking of an existing record.
 		return true
 	default:
 		byRule := why == shadow.UnsharedAutomation || why == shadow.UnsharedReaction || why == shadow.UnsharedDefault && !hasFirstDefault(p, f)
@@ -152,8 +166,8 @@ func isKeptBySetting(p *FieldPlanner, f crdt.Field) bool {
 	}
 }
 
-// isFilledInBySystem reports whether a rule of the system has given f a value where the pact has none, as a rule does
-// that chooses a default priority or assignee.
+// isFilledInBySystem reports whether a rule of the system has given f a value, although the pact's version r has no value. An
+// example is a rule that chooses a default priority or assignee.
 func isFilledInBySystem(p *FieldPlanner, f crdt.Field, r *Register) bool {
 	switch p.Shadow.Field(f).Unshared {
 	case shadow.UnsharedReaction:
@@ -166,9 +180,9 @@ func isFilledInBySystem(p *FieldPlanner, f crdt.Field, r *Register) bool {
 	return false
 }
 
-// isStartedBySystem reports whether the pact has the status of a new record, which a rule of the system has replaced
-// with the next one. Systems come with such rules: ServiceNow puts an assigned incident in progress, and no Zendesk
-// ticket goes back to New. Writing the status again would change nothing. Any other value that a rule refuses is a difference.
+// isStartedBySystem reports whether the pact has the status of a new record, and a rule of the system has replaced that status
+// with the next status. Systems come with such rules: ServiceNow puts an assigned incident in progress, and no Zendesk ticket
+// goes back to New. Writing the status again would change nothing. Any other value that a rule refuses is a difference.
 func isStartedBySystem(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) bool {
 	wanted, readable := r.readable()
 	if !readable || p.Shadow.Field(f).Unshared != shadow.UnsharedReaction || statusStep(p, f, observed) < 0 {
@@ -183,27 +197,34 @@ func isRestorableEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Re
 	_, isElement := f.ElementOf()
 	why := p.Shadow.Field(f).Unshared
 	edited := why == shadow.UnsharedOneWay || isElement && why == shadow.UnsharedInitial // an added element has no earlier value
-	if !edited || !isOneWayCopy(p, f) && !restoresAtOnce(p, f) || !KindOf(p.Pact, f).Versioned() {
+	if !edited || !mirrorsPact(p, f) || !KindOf(p.Pact, f).Versioned() {
 		return false
 	}
 	return !r.IsZero() || len(clearingWrites(p, f, observed)) > 0
 }
 
-// isOneWayCopy reports whether the record receives f, and sends no field. A follower and the copy of a tracked issue
-// do not count, because their users are meant to edit them.
+// mirrorsPact reports whether f is meant to show the pact's value and no local edit.
+func mirrorsPact(p *FieldPlanner, f crdt.Field) bool {
+	return isOneWayCopy(p, f) || restoresAtOnce(p, f)
+}
+
+// isOneWayCopy reports whether the record receives f, and sends no field except its number or URL. Two kinds of record do not
+// count, because their users are meant to edit them: the copy of an issue that is tracked upstream, and a follower, which is a
+// ticket that only gets the status and comments of another shared record.
 func isOneWayCopy(p *FieldPlanner, f crdt.Field) bool {
 	b := p.Sys.Binding
 	sendsEdits := func(f crdt.Field) bool { return b.Sends(f) && !b.UsesNumberOrURL(f) }
 	return b.Receives(f) && p.Sys.Role != model.RoleTracker && !p.Shadow.IsFollower() && !slices.ContainsFunc(b.Fields(), sendsEdits)
 }
 
-// hasFirstDefault reports whether f still has the value that the system gave to a copy which was created without one. That is the
-// system's form of an empty field.
+// hasFirstDefault reports whether the agent created the copy without a value for f, and f still has the default that the system
+// gave it. Such a default is the system's form of an empty field.
 func hasFirstDefault(p *FieldPlanner, f crdt.Field) bool {
 	sh := p.Shadow.Fields.Get(f)
 	locals := p.Locals(f)
 	_, changed := LastChange(p.Rec.History, locals)
-	if observed, _ := p.Observed(f); changed && isStatus(p, f) { // replies switch between waiting statuses
+	if observed, _ := p.Observed(f); changed && isStatus(p, f) {
+		// Replies switch a ticket between waiting statuses, so a status counts as changed only if its meaning has changed.
 		val, problem := p.Sys.Binding.Get(f, observed)
 		changed = problem != nil || !keepsMeaning(p, f, InitialValues(p.Rec.History, locals, observed), observed, val)
 	}
@@ -211,9 +232,9 @@ func hasFirstDefault(p *FieldPlanner, f crdt.Field) bool {
 	return first && !changed && !isColumn(p, f)
 }
 
-// Distrust clears what the shadow claims about a field that has drifted or was edited in a one-way copy, so that
-// the next read sends the local value if outgoing is set. Otherwise that read writes the pact's value, and keeps the local
-// one for a restore.
+// Distrust starts the repair of a field that has drifted, or was edited in a one-way copy. It clears part of the field's shadow.
+// If outgoing is true, the next read sends the local value. Otherwise the next read writes the pact's value, and keeps the local
+// value for a restore.
 func Distrust(p *FieldPlanner, f crdt.Field, outgoing bool) {
 	p = newPass(p)
 	old := p.Shadow.Fields.Get(f)

@@ -8,8 +8,13 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Confirm updates the shadow from the first read after the write in, a create or an update. replaced lists the
-// fields for which a rule of the system has stored another value than the written one.
+// This file handles the first read after the agent has created or updated a record. A field may not have the written value then:
+// the system may have normalized or ignored the value, a user may have edited the field since, or a write that timed out may not
+// have happened. [Confirm] is the entry point. For each written field, inspectReadBack gathers the facts, and [ReadBack.Decide]
+// tells these cases apart.
+
+// Confirm updates the shadow from the first read after the write in, a create or an update. replaced lists the fields for which a
+// rule of the system has stored another value than the agent wrote.
 func Confirm(p *FieldPlanner, in *Intent) (replaced []crdt.Field) {
 	p = newPass(p)
 	created := in.Kind == connectors.WriteCreate
@@ -32,14 +37,18 @@ func (scalar) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 	want := writtenValues(w, observed)
 	trace := TraceWrite(p, p.Rec.History, in.Mark, locals, w.Before)
 	facts := inspectReadBack(p, f, in, &trace, observed, want)
-	if facts.Create && !facts.History && !facts.SameRevision && !isRanked(p, f) && isPromptReadBack(p, in) && replacedOnWrite(p, f, w, observed) {
-		facts.SameRevision = backfilledUntil(p) > 0 // no user edits the records of a backfill so quickly
+	lacksEvidence := !facts.History && !facts.SameRevision
+	if facts.Create && lacksEvidence && !isRanked(p, f) && isPromptReadBack(p, in) && replacedOnWrite(p, f, w, observed) {
+		// No user edits the records of a backfill so quickly, so such a record counts as unchanged since its create.
+		facts.SameRevision = backfilledUntil(p) > 0
 	}
 	action := facts.Decide()
 	at := p.systemNow()
-	if facts.SameRevision { // ClockAhead is an estimate, which may put now before the write itself
+	if facts.SameRevision { // ClockAhead is an estimate, so at may be earlier than the write itself
 		at = max(at, model.Millis(p.Rec.Updated))
 	}
+	// A user may have edited the field between the agent's read and its write. The agent sends that overwritten edit, or writes
+	// it back if sending would not restore it.
 	restores := action == ConfirmStored && overwroteFinerStatus(p, f, w, &trace)
 	if (action == ConfirmStored || action == ConfirmEdited) && trace.Wrote && !facts.EditedSinceCreate() {
 		if at = model.Millis(trace.At); !restores {
@@ -74,8 +83,8 @@ func (scalar) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 		if isStatus(p, f) {
 			why = ""
 		}
-		setFirstValue(p, f, observed, why) // Update writes it
-	case ConfirmNotWritten: // Update writes it again
+		setFirstValue(p, f, observed, why) // Update writes the pact's value
+	case ConfirmNotWritten: // Update writes the value again
 	}
 }
 
@@ -92,23 +101,39 @@ const (
 
 // ReadBack describes a scalar or set element in the first read after its write.
 type ReadBack struct {
-	Create       bool // the write created the record
-	Done         bool // the write is known to have happened; otherwise it is ambiguous
-	SameRevision bool // the record has the revision that the write returned
-	Match        Match
-	Unchanged    bool // the field has the same value as before the write
+	// Create is true if the write created the record.
+	Create bool
+	// Done is true if the write is known to have happened. Otherwise the write is in doubt.
+	Done bool
+	// SameRevision is true if the record has the revision that the write returned, so that nobody has changed the record since.
+	SameRevision bool
+	// Match is how closely the field matches the written value.
+	Match Match
+	// Unchanged is true if the field has the same value as before the write.
+	Unchanged bool
 
-	History      bool // the history reaches back to the read before the write
-	Wrote        bool // it includes the write
-	EditedBefore bool // it includes a user's edit before the write, or without a write
-	EditedAfter  bool // it includes a user's edit after the write
+	// History is true if the field's history reaches back to the read before the write.
+	History bool
+	// Wrote is true if that history includes the write.
+	Wrote bool
+	// EditedBefore is true if that history has a user's edit before the write, or has a user's edit and lacks the write.
+	EditedBefore bool
+	// EditedAfter is true if that history has a user's edit after the write.
+	EditedAfter bool
 
-	Revisited     bool // a status is back at an earlier step of its transition path
-	PersonDropped bool // a person was written, but the field is empty or unchanged
-	Kept          bool // the update to a new version left the old text or date, which is no form of the written one
-	Replaced      bool // a create stored another value, not merely another form of it
-	Resubscribed  bool // an unsubscribe was written, but the field has another consent
-	Repeated      bool // the same written value had the same read-back last time
+	// Revisited is true if a status is back at an earlier step of the workflow transitions that the agent is making.
+	Revisited bool
+	// PersonDropped is true if a person was written, but the field is empty or unchanged.
+	PersonDropped bool
+	// Kept is true if an update to a new version has left the old text or date, and the old value is not merely another form of
+	// the written value.
+	Kept bool
+	// Replaced is true if a create has stored another value, and not merely another form of the written value.
+	Replaced bool
+	// Resubscribed is true if an unsubscribe was written, but the field has another consent value.
+	Resubscribed bool
+	// Repeated is true if the last write of the same value had the same read-back.
+	Repeated bool
 }
 
 // ConfirmAction is the decision about a [ReadBack].
@@ -117,10 +142,10 @@ type ConfirmAction string
 // Confirm actions.
 const (
 	ConfirmStored        ConfirmAction = "stored"         // the read-back represents the written version
-	ConfirmEcho          ConfirmAction = "echo"           // the same, inferred from its repetition
-	ConfirmEdited        ConfirmAction = "edited"         // stored, and then edited by a user
-	ConfirmUnexplained   ConfirmAction = "unexplained"    // stored; the difference counts as an edit
-	ConfirmAmbiguousEdit ConfirmAction = "ambiguous edit" // an edit of the old or of the written version
+	ConfirmEcho          ConfirmAction = "echo"           // like ConfirmStored, because the read-back repeats
+	ConfirmEdited        ConfirmAction = "edited"         // the value was stored, and a user then edited it
+	ConfirmUnexplained   ConfirmAction = "unexplained"    // the value was stored; the difference counts as an edit
+	ConfirmAmbiguousEdit ConfirmAction = "ambiguous edit" // a user edited either the old or the written version
 	ConfirmNotWritten    ConfirmAction = "not written"    // any difference is an edit of the old version
 	ConfirmIgnored       ConfirmAction = "ignored"        // the create ignored the value; an update sets it
 	ConfirmHoldStuck     ConfirmAction = "hold stuck"     // the system reverted a transition
@@ -158,6 +183,7 @@ func (r ReadBack) Decide() ConfirmAction {
 	return ConfirmUnexplained
 }
 
+// decideByHistory is Decide for a field whose history reaches back to the read before the write.
 func (r ReadBack) decideByHistory() ConfirmAction {
 	matches := r.Match >= MatchNormalized && !r.looksUnwritten()
 	switch {
@@ -180,12 +206,12 @@ func (r ReadBack) decideByHistory() ConfirmAction {
 // EditedSinceCreate reports whether a user edited the field of a newly created record.
 func (r ReadBack) EditedSinceCreate() bool { return r.Create && (r.EditedBefore || r.EditedAfter) }
 
-// looksUnwritten reports whether an ambiguous write left the old value. That value never counts as
-// a normalized form of the new one.
+// looksUnwritten reports whether a write in doubt has left the old value. The old value never counts as a normalized form of the
+// written value.
 func (r ReadBack) looksUnwritten() bool { return !r.Done && r.Unchanged && r.Match != MatchExact }
 
-// inspectReadBack gathers the facts about a field that a write set to want, and that has the values
-// observed now.
+// inspectReadBack gathers the facts about the field f after the write in. want has the local values that were written, and
+// observed has the values that the read has returned. trace summarizes the field's history.
 func inspectReadBack(p *FieldPlanner, f crdt.Field, in *Intent, trace *WriteTrace, observed, want model.Tuple) ReadBack {
 	w, sh, create := in.Fields.Get(f), p.Shadow.Field(f), in.Kind == connectors.WriteCreate
 	done := create || in.State == IntentDone
@@ -228,7 +254,9 @@ func hasWrittenRevision(p *FieldPlanner, in *Intent) bool {
 	return in.Receipt.Revision != "" && in.Receipt.Revision == p.Rec.Revision
 }
 
-// recordReadBack stores observed in the shadow as the local form of the written version.
+// recordReadBack stores observed in the shadow as the local form of the version that w wrote. atMillis is the time of the write,
+// on the system's clock. If the system has stored another choice than was written, such as another status, and no rule explains
+// that, the field is held instead.
 func recordReadBack(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple, atMillis int64) {
 	if atIntermediateStatus(p, f, w.Writes) {
 		recordIntermediateStatus(p, f, observed, atMillis)
@@ -250,8 +278,9 @@ func recordReadBack(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.
 	closeIncomingHold(p, f)
 }
 
-// overwroteFinerStatus reports whether w has overwritten a user's status that stands for the written version too, as
-// On Hold may for in progress. Sending that edit would not bring it back.
+// overwroteFinerStatus reports whether w has overwritten a user's status that also stands for the written version. For example, a
+// user chose On Hold just before the agent wrote In Progress, and both mean "in progress". Sending the user's edit would not
+// bring On Hold back.
 func overwroteFinerStatus(p *FieldPlanner, f crdt.Field, w FieldWrite, trace *WriteTrace) bool {
 	if trace.Overwritten == nil || trace.Automated || !isStatus(p, f) || atIntermediateStatus(p, f, w.Writes) {
 		return false
@@ -260,8 +289,9 @@ func overwroteFinerStatus(p *FieldPlanner, f crdt.Field, w FieldWrite, trace *Wr
 	return r.Op.ID() == w.Version.ID && mapsTo(p, f, trace.Overwritten, r)
 }
 
-// captureOverwritten emits the user's edit that the agent's write overwrote, if there is one, based
-// on the version that the user saw.
+// captureOverwritten handles a change of f that was made between the agent's read and its write, and that the write overwrote. A
+// user's edit is emitted, based on the version that the user saw. An automation's change, or an edit that cannot be sent, is only
+// kept for a restore.
 func captureOverwritten(p *FieldPlanner, f crdt.Field, trace WriteTrace) {
 	if trace.Overwritten == nil {
 		return
@@ -282,7 +312,7 @@ func captureOverwritten(p *FieldPlanner, f crdt.Field, trace WriteTrace) {
 	if old.Observed != "" && keepsMeaning(p, f, old.Observed.Tuple(), trace.Overwritten, val) {
 		return
 	}
-	if trace.Automated { // it would win as the newer edit, although no user made it
+	if trace.Automated { // as an op, the change would win as the newer edit, although no user made it
 		keepOverwritten(p, f, trace.Overwritten, automationReason(p))
 		return
 	}
@@ -290,11 +320,11 @@ func captureOverwritten(p *FieldPlanner, f crdt.Field, trace WriteTrace) {
 	emitFieldOp(p, f, val, editBase{version: old.Version}, trace.OverwrittenAt)
 }
 
-// captureAmbiguousEdit emits an edit whose base version is uncertain.
+// captureAmbiguousEdit emits an edit for which it is unknown whether the user saw the old version or the version that w wrote.
 func captureAmbiguousEdit(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple) {
 	val, problem := outgoingValue(p, f, observed)
 	if problem != nil || !sendsField(p, f) {
-		return // Capture holds it
+		return // Capture handles the value
 	}
 	val = restoreTruncatedEnd(p, f, observed, val)
 	want := desiredRegister(p, f)
@@ -316,9 +346,9 @@ func confirmUnexplained(p *FieldPlanner, f crdt.Field, w FieldWrite, observed, w
 	sh.EchoWritten, sh.EchoObserved = want.Digest(), observed.Digest()
 }
 
-// keepEchoPair returns next, the shadow of an edit. If the edit is the read-back that
-// confirmUnexplained recorded, next keeps that pair of written and observed values. That applies
-// only to free text, because a user may well pick the same enum value twice.
+// keepEchoPair returns next, the shadow of an edit. If the edit is the read-back that confirmUnexplained recorded, next keeps
+// that pair of written and observed values. The pair is kept only for free text, because a user may well pick the same enum value
+// twice.
 func keepEchoPair(p *FieldPlanner, f crdt.Field, next shadow.Field) shadow.Field {
 	was := p.Shadow.Fields.Get(f)
 	if was.EchoObserved != "" && was.EchoObserved == next.Observed.Tuple().Digest() && isFreeText(p, f) {
@@ -327,7 +357,8 @@ func keepEchoPair(p *FieldPlanner, f crdt.Field, next shadow.Field) shadow.Field
 	return next
 }
 
-// ConfirmMayEmit reports whether confirming a create or an update of fields may emit local values.
+// ConfirmMayEmit reports whether [Confirm] may send local values for the write in, a create or an update of fields. That is so
+// for every create, for an update that has overwritten a change, and for an edit with an uncertain base.
 func ConfirmMayEmit(p *FieldPlanner, in *Intent) bool {
 	p = newPass(p)
 	for f, w := range in.Fields.All() {

@@ -13,16 +13,20 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// The hub keeps the newest edit and stores the loser in a conflict record. The pact's policies (prefer, merge and
-// ask) are applied with ordinary ops by the agent whose edit lost, and only for its newest edit of the field.
+// This file handles two sites that have edited the same field at the same time. The hub keeps the newest edit, and stores the
+// losing edit in a conflict record. The pact may have another policy for the field: prefer one site, merge the edits, or ask an
+// operator. The agent whose edit lost applies that policy with ordinary ops. It does so only for its newest edit of the field,
+// which is called the defended edit. [ResolveConflicts] is the entry point.
 
 // Conflict is a conflict record of the planned record.
 type Conflict struct {
 	crdt.Conflict
-	Origin crdt.Position // of the conflict record; set only in FieldState.Conflicts
-	// Restorable means that this site may write the loser's Value again. Both are set only in State.Lost.
+	// Origin is the position of the conflict record in the feed. It is set only in the results of conflictsOf.
+	Origin crdt.Position
+	// Restorable is true if this site may write the losing value again. It is set only in FieldFacts.Lost.
 	Restorable bool
-	Value      value.Value
+	// Value is the losing value. It is set only in FieldFacts.Lost.
+	Value value.Value
 }
 
 // Journal codes for the ops that resolve a conflict.
@@ -63,7 +67,7 @@ func ResolveConflicts(p *FieldPlanner) {
 func applyConflictPolicy(p *FieldPlanner, c *Conflict) {
 	f := c.Loser.Key.Field
 	if c.Winner.Field != f || !c.Restorable {
-		return // lost to a delete
+		return // the edit lost to a delete, or this site may not write it again
 	}
 	cur, mine := desiredRegister(p, f), c.Value
 	theirs, readable := cur.readable()
@@ -74,16 +78,22 @@ func applyConflictPolicy(p *FieldPlanner, c *Conflict) {
 	isDefended, restates := defended.Op == c.Loser.ID(), !defended.Restates.Pred.IsZero()
 	switch h, _ := fieldHold(p, f); {
 	case mine.Equal(theirs), isDefended && restates && defended.seenByWinner(c, cur):
-		restateWinner(p, c, defended) // equal values are no conflict
-	case cur.Op.Base.Pred == c.Loser.ID(): // the hub's record is not signed, but the op that contradicts it is
-	case pactPrevails(p, cur): // no policy replaces it
+		// Nothing is lost: the values are equal, or the losing op only repeated a version that the winner had seen.
+		restateWinner(p, c, defended)
+	case cur.Op.Base.Pred == c.Loser.ID():
+		// The current op is based on the loser, so the edits were not concurrent. The op is signed, and the hub's conflict record
+		// is not, so the op is believed.
+	case pactPrevails(p, cur):
+		// The current value is an unsubscribe, which no policy replaces.
 	case RankOf(p.Pact, c.Loser.Key, mine) == RankPrevails:
-		// It lost to an edit that had seen only another, later value that prevails; see Op.SetStamp.
+		// The loser is an unsubscribe. It lost to an edit that had seen only another, later unsubscribe; see Op.SetStamp.
 		emitPreferred(p, c, mine, c.Loser.Base.Origin)
 	case sh.Person != shadow.PersonShared && sh.Version.ID == cur.Op.ID():
 		resolveKeptPerson(p, c, defended, mine, theirs)
-	case h.Outgoing && !h.IsConflict(): // a newer local edit is held
-	case p.Pact.PrimaryKey && c.Loser.Base == (crdt.Base{}) && c.Loser.Stamp.Millis() == 0: // see defaultTime
+	case h.Outgoing && !h.IsConflict():
+		// A newer local edit is held, so the losing edit is left alone.
+	case p.Pact.PrimaryKey && c.Loser.Base == (crdt.Base{}) && c.Loser.Stamp.Millis() == 0:
+		// The loser was only the default of a new column; see defaultTime.
 		restateWinner(p, c, defended)
 	case isConcurrentCreate(p, &c.Loser, &cur.Op):
 		resolveConcurrentCreate(p, c, mine, theirs)
@@ -111,8 +121,9 @@ func defendEdit(p *FieldPlanner, c *Conflict, defended *DefendedEdit, cur *Regis
 	}
 }
 
-// resolveKeptPerson closes the conflict of a person field that the winner has not overwritten, so that
-// nothing was lost. An assignment wins over an unassignment that had not seen it.
+// resolveKeptPerson closes the conflict of a person field in which the winning version has not overwritten the local person, so
+// that nothing was lost. If the winner is an unassignment, and the system still has the losing assignee, the assignment is sent
+// again and wins. mine is the losing value, and theirs is the current value.
 func resolveKeptPerson(p *FieldPlanner, c *Conflict, defended *DefendedEdit, mine, theirs value.Value) {
 	f := c.Loser.Key.Field
 	local, problem := p.Sys.Binding.Get(f, p.Shadow.Field(f).Observed.Tuple())
@@ -136,8 +147,8 @@ func conflictHold(c *Conflict, code, message string) model.Hold {
 	}
 }
 
-// emitPreferred emits the preferred site's edit again with a stamp above the winner's. Unless seen
-// covers the winner, the hub keeps the winner in a conflict record.
+// emitPreferred makes a losing edit win: it emits the value mine again, with a stamp above the winner's. seen is the origin of
+// the new op's base. Unless seen covers the former winner, the hub keeps that winner in a conflict record.
 func emitPreferred(p *FieldPlanner, c *Conflict, mine value.Value, seen crdt.Position) {
 	f := c.Loser.Key.Field
 	op, ok := p.Emit(&Op{
@@ -153,8 +164,8 @@ func emitPreferred(p *FieldPlanner, c *Conflict, mine value.Value, seen crdt.Pos
 	finishConflict(p, f, &DefendedEdit{Op: op.ID})
 }
 
-// mergeEdits does a three-way merge of the losing value and the one in cur. It holds the field if
-// their common ancestor is unknown or the changes overlap.
+// mergeEdits does a three-way merge of the losing value and the value of cur, and emits the result. It holds the field if the
+// common ancestor of the two values is unknown, if the changes overlap, or if the pact does not allow the result.
 func mergeEdits(p *FieldPlanner, c *Conflict, defended *DefendedEdit, cur *Register) {
 	field, _ := p.Pact.Field(c.Loser.Key.Field)
 	noun := "text"
@@ -166,8 +177,10 @@ func mergeEdits(p *FieldPlanner, c *Conflict, defended *DefendedEdit, cur *Regis
 		return
 	}
 	base, ok := findCommonAncestor(p, defended, &c.Loser, cur)
-	// Items that one side set without having seen any version were all added by it.
-	ok = ok || field.Type == pact.TypeItems && (len(defended.Ancestors) == 0 && c.Loser.Base == crdt.Base{} || cur.Op.Base == crdt.Base{})
+	// A list of items needs no ancestor if one side has set the list without having seen any version. That side has added all its
+	// items.
+	eitherSawNothing := len(defended.Ancestors) == 0 && c.Loser.Base == crdt.Base{} || cur.Op.Base == crdt.Base{}
+	ok = ok || field.Type == pact.TypeItems && eitherSawNothing
 	if !ok {
 		// The conflict record that shows the ancestor of another site's merge may be later in the feed than that merge.
 		h := conflictHold(c, model.CodeConflictMerge, "both sides changed the "+noun+", and their common base version is unknown")
@@ -209,9 +222,8 @@ func KeepWinner(p *FieldPlanner, c crdt.Conflict) {
 	p.Requeue()
 }
 
-// restateWinner closes a conflict whose loser equals the winner or was given up. It emits the
-// current value again, based on both versions. The op has the lowest possible stamp, so that it
-// never wins over a real edit.
+// restateWinner closes a conflict whose loser equals the winner or was given up. It emits the current value again, based on both
+// versions. The op has the lowest possible stamp, so that it never wins over a real edit.
 func restateWinner(p *FieldPlanner, c *Conflict, defended *DefendedEdit) {
 	f := c.Loser.Key.Field
 	cur := desiredRegister(p, f)
@@ -247,8 +259,8 @@ func finishConflict(p *FieldPlanner, f crdt.Field, next *DefendedEdit) {
 	p.Do(WakeOtherSystems)
 }
 
-// Concede gives up loser, the local edit behind the conflict hold of f. The current version is accepted and the
-// conflict closes at every site. If that version is still in flight, Concede plans nothing and reports busy.
+// Concede gives up loser, the local edit behind the conflict hold of f. The current version is accepted, and the conflict closes
+// at every site. busy is true if the feed has not delivered the current version yet. Concede then adds no action.
 func Concede(p *FieldPlanner, f crdt.Field, loser crdt.OpID) (busy bool) {
 	p = newPass(p)
 	return concede(p, f, loser)
@@ -287,12 +299,12 @@ func conflictLostBy(p *FieldPlanner, f crdt.Field, op crdt.OpID) *Conflict {
 // When two sites concurrently share records with the same natural key, the hub keeps the newer
 // value of each field. The losing site then applies its System.OnInitialSync.
 
-// isConcurrentCreate reports whether System.OnInitialSync, not time, decides between a local op and
-// a remote version. That requires that neither has a base and both predate the local link, so that
-// neither author can have seen the other.
+// isConcurrentCreate reports whether System.OnInitialSync, and not the time, decides between the local op mine and the remote op
+// theirs. Neither op may have a base, and both must predate the local link, so that neither author can have seen the other's op.
 func isConcurrentCreate(p *FieldPlanner, mine, theirs *crdt.Op) bool {
-	if len(p.Pact.Key) == 0 || p.Sys.OnInitialSync == "" || p.Sys.OnInitialSync == model.InitialSyncNewest || mine.Key.Field.IsPart() ||
-		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || p.Shadow.Field(mine.Key.Field).Version.ID != mine.ID() {
+	hasPolicy := len(p.Pact.Key) > 0 && p.Sys.OnInitialSync != "" && p.Sys.OnInitialSync != model.InitialSyncNewest
+	eitherHasBase := mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{})
+	if !hasPolicy || mine.Key.Field.IsPart() || eitherHasBase || p.Shadow.Field(mine.Key.Field).Version.ID != mine.ID() {
 		return false
 	}
 	link := desiredRegister(p, crdt.LinkField(p.Config.Site, p.System))
@@ -313,14 +325,14 @@ func resolveConcurrentCreate(p *FieldPlanner, c *Conflict, mine, theirs value.Va
 	}
 }
 
-// Until the hub has a local edit, the system holds its only copy outside this store. So a
-// concurrent version must not overwrite the edit before the hub has acknowledged it.
+// Until the hub has a local edit, the only copy of the edit outside the agent's store is in the system. So a concurrent version
+// must not overwrite the edit before the hub has acknowledged the edit.
 
 // undecidedEdit returns the local edit for which a write of the version r must wait, or nil. If the
 // field's conflict policy may still make that edit win (see DefendedEdit), the wait lasts until the
 // feed has delivered the outcome.
 func undecidedEdit(p *FieldPlanner, f crdt.Field, r *Register) *outbox.Entry {
-	if len(pendingOps(p)) == 0 || pactPrevails(p, r) { // no edit that has not seen such a value can win
+	if len(pendingOps(p)) == 0 || pactPrevails(p, r) { // no concurrent edit can win over an unsubscribe
 		return nil
 	}
 	edit, defended := editAtRisk(p, f, r)
@@ -334,8 +346,9 @@ func undecidedEdit(p *FieldPlanner, f crdt.Field, r *Register) *outbox.Entry {
 	return nil
 }
 
-// editAtRisk returns the local op that writing r would overwrite, or zero. That is the field's
-// defended edit, or else the shadow's version if it is in the outbox and r is not based on it.
+// editAtRisk returns the local op that writing r would overwrite, or zero. For a field with a conflict policy, that op is the
+// defended edit, and defended is true. For any other field, it is the shadow's version, provided that this version is still in
+// the outbox and r is not based on it.
 func editAtRisk(p *FieldPlanner, f crdt.Field, r *Register) (edit crdt.OpID, defended bool) {
 	if field, ok := p.Pact.Field(f); ok && !NewestWins(field) {
 		if op := defendedEdit(p, f).Op; op != r.Op.ID() {
@@ -346,7 +359,8 @@ func editAtRisk(p *FieldPlanner, f crdt.Field, r *Register) (edit crdt.OpID, def
 	observed, seen := p.Shadow.Field(f).Version.ID, r.Op.Base.Pred
 	for _, e := range slices.Backward(pendingOps(p)) {
 		switch e.Op.ID() {
-		case seen: // systems of one agent sync with each other without the hub
+		case seen:
+			// r descends from this pending op, because the systems of one agent sync with each other without the hub.
 			seen = e.Op.Base.Pred
 		case observed:
 			return observed, false

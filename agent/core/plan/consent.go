@@ -11,8 +11,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// An unsubscribe wins over every edit of a consent field that has not seen it. Op.SetStamp ensures that for
-// concurrent ops, by their ranks. This file handles the unsubscribes that the agent already has.
+// This file has the rules for a consent field, such as a contact's subscription to a newsletter. An unsubscribe wins over every
+// edit that has not seen it, even over a newer edit. In the code, an unsubscribe is a value that "prevails". For concurrent ops,
+// Op.SetStamp ensures that through their stamps. This file handles the unsubscribes that the agent already has, in the pact or in
+// the local record.
 
 // codeUnsubscribed is the journal code of a local edit that an unsubscribe overruled.
 const codeUnsubscribed = "consent.overruled"
@@ -40,8 +42,8 @@ func (consent) capture(p *FieldPlanner, f crdt.Field) {
 	}
 }
 
-// isUnevenUnsubscribe reports whether f has an unsubscribe that some of the rows behind the record lack; see
-// connectors.Record.Uneven.
+// isUnevenUnsubscribe reports whether f has an unsubscribe that some of the rows behind the record lack, as for a person who is
+// both a lead and a contact. The agent then writes the unsubscribe again, so that all rows get it.
 func isUnevenUnsubscribe(p *FieldPlanner, f crdt.Field) bool {
 	if !slices.ContainsFunc(p.Rec.Uneven, func(name string) bool { return slices.Contains(p.Locals(f), name) }) {
 		return false
@@ -50,15 +52,16 @@ func isUnevenUnsubscribe(p *FieldPlanner, f crdt.Field) bool {
 	return ok && p.Sys.Binding.Receives(f) && prevails(p, f, observed)
 }
 
-// discardLocal keeps a user's unsubscribe, which may be newer than the restore.
+// discardLocal keeps a user's unsubscribe that has not been sent. The agent discards local values after a system was restored
+// from a backup, and the unsubscribe may be newer than the restore.
 func (c consent) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if !isUnsentUnsubscribe(p, f, observed) || writtenByAgent(p, f) {
 		c.scalar.discardLocal(p, f, observed)
 	}
 }
 
-// isOverruled reports whether the pact has a value that prevails over an edit on base. An edit replaces such a value
-// only if the system certainly showed it before.
+// isOverruled reports whether the pact has an unsubscribe that wins over an edit on base. An edit replaces an unsubscribe only if
+// the system certainly showed the unsubscribe before the edit.
 func isOverruled(p *FieldPlanner, f crdt.Field, base editBase) bool {
 	if !isRanked(p, f) || !pactPrevails(p, desiredRegister(p, f)) {
 		return false
@@ -76,8 +79,9 @@ func overrule(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	closeFieldHold(p, f)
 }
 
-// captureHiddenUnsubscribe emits an unsubscribe that only the history shows, because the field was
-// changed again before this read. The caller then captures that change as an edit which has seen it.
+// captureHiddenUnsubscribe emits an unsubscribe that only the history shows, because the field was changed again before this
+// read. For example, a contact has unsubscribed and subscribed again between two polls. The caller then captures the later change
+// as an edit that has seen the unsubscribe.
 func captureHiddenUnsubscribe(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	if !b.Sends(f) || sh.Observed == "" {
@@ -106,10 +110,10 @@ func captureHiddenUnsubscribe(p *FieldPlanner, f crdt.Field, observed model.Tupl
 	}
 	want := desiredRegister(p, f)
 	if prevails(p, f, observed) && !sh.Observed.Equal(observed) {
-		return // an ordinary edit
+		return // the field still has the unsubscribe, which the caller captures as an ordinary edit
 	}
 	if pactPrevails(p, want) && want.Op.ID() != sh.Version.ID {
-		return // an opt-in here has not seen that unsubscribe, which therefore stays
+		return // the pact has an unsubscribe that the local opt-in has not seen, and that therefore stays
 	}
 	emitEdit(p, f, unsubscribed, value.Text(pact.Unsubscribed), editBase{version: sh.Version}, editTimeOf(p, f, unsubscribed))
 }
@@ -119,8 +123,8 @@ func isUnsentUnsubscribe(p *FieldPlanner, f crdt.Field, observed model.Tuple) bo
 	return prevails(p, f, observed) && p.Sys.Binding.Sends(f) && !p.Shadow.Field(f).Observed.Equal(observed)
 }
 
-// emitSkippedUnsubscribe emits a local unsubscribe whose hold an operator has skipped, and reports
-// whether there was one. Giving it up would subscribe the person again.
+// emitSkippedUnsubscribe emits a local unsubscribe whose hold an operator has skipped, and reports whether f had such an
+// unsubscribe. Other skipped edits are discarded, but discarding an unsubscribe would subscribe the person again.
 func emitSkippedUnsubscribe(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	if !isUnsentUnsubscribe(p, f, observed) || !isFieldSkipped(p, f) {
 		return false
@@ -129,9 +133,8 @@ func emitSkippedUnsubscribe(p *FieldPlanner, f crdt.Field, observed model.Tuple)
 	return true
 }
 
-// CaptureUnsubscribes is [Capture] for only the unsubscribes of a record that is leaving the scope, as
-// it does if the binding matches subscribers. It reports whether one is still unsent, because it is
-// held or debounced.
+// CaptureUnsubscribes is like [Capture], but sends only unsubscribes. It is for a record that is leaving the scope, as a contact
+// who unsubscribes does if the binding matches only subscribers. unsent is true if an unsubscribe is still held or debounced.
 func CaptureUnsubscribes(p *FieldPlanner) (unsent bool) {
 	p = newPass(p)
 	for _, f := range p.Sys.Binding.Fields() {

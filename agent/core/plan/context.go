@@ -12,6 +12,9 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file has the [Context] of a record, and the gate [Admit], which decides whether a local record may sync. It also has
+// [Origin], which keeps the content of one sync out of another sync when both have the same local record.
+
 // Context names the record that the rules work on: its system and pact, what a read has returned, and its shadow. It lives for
 // one step.
 type Context struct {
@@ -35,14 +38,18 @@ type Context struct {
 
 // ReadInfo describes the read that returned a record.
 type ReadInfo struct {
-	ClockAhead      time.Duration // how far the system's clock is ahead of the agent's
-	ReadStartMillis int64         // when the read started; 0 means now
-	Attempts        uint64        // how often the record's work item has failed before
-	Backfill        bool          // a backfill job has chosen the record
+	// ClockAhead is how far the system's clock is ahead of the agent's.
+	ClockAhead time.Duration
+	// ReadStartMillis is when the read started; 0 means now.
+	ReadStartMillis int64
+	// Attempts is how often the record's work item has failed before.
+	Attempts uint64
+	// Backfill is true if a backfill job has chosen the record.
+	Backfill bool
 }
 
-// Key returns the key of the linked record's register f. The fields of a follower are those of the record
-// that it follows, but the reserved registers are its own.
+// Key returns the key of the linked record's register f. A follower, which is a ticket that only gets the status and comments of
+// another shared record, uses the field registers of that record. Its reserved registers, such as its link, are its own.
 func (rc *Context) Key(f crdt.Field) crdt.Key {
 	if rc.Shadow.IsFollower() && f != "" && !f.Reserved() {
 		return RegisterKey(rc.Pact, rc.Shadow.Follows.Record, f)
@@ -58,16 +65,16 @@ func (rc *Context) ChildKey(field crdt.Field, child crdt.RecordID, register crdt
 // Locals returns the local fields that f is mapped to.
 func (rc *Context) Locals(f crdt.Field) []string { return rc.Sys.Binding.Locals(f) }
 
-// Observed returns the local values of f in the read. complete is false if the read lacks one of them.
+// Observed returns the local values of f in the read. complete is false if the read lacks any of them.
 func (rc *Context) Observed(f crdt.Field) (observed model.Tuple, complete bool) {
 	return model.TupleOf(rc.Rec.Fields, rc.Locals(f))
 }
 
-// LocalName returns the number of the local record, or its key if it has none.
+// LocalName returns the number of the local record, such as OPS-12, or its key if the record has no number.
 func (rc *Context) LocalName() string { return cmp.Or(rc.Rec.Number, string(rc.Rec.Key)) }
 
-// IsRestricted reports whether the record must stay at this site. An inactive record must only while it
-// is unlinked.
+// IsRestricted reports whether the record must stay at this site. A record that is only inactive, like a product that was taken
+// off sale, counts as restricted only while it has no link.
 func (rc *Context) IsRestricted() bool {
 	return rc.Sys.Binding.IsRestricted(rc.Rec) && (!rc.Rec.Inactive || rc.Shadow == nil)
 }
@@ -90,42 +97,56 @@ func (rc *Context) LocalHold(id crdt.RecordID, code, message string) model.Hold 
 	return model.Hold{Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: code, Message: message, Outgoing: true}
 }
 
-// Origin describes the parts of a local record that other syncs have written. The zero Origin has none.
+// Origin describes the parts of a local record that other syncs have written. For example, a ticket may be synced with a customer
+// and with a supplier, and the customer's values must not reach the supplier unless the user has allowed that. The zero Origin
+// describes a record without such parts.
 type Origin struct {
 	// Values has the local values that must not be sent, as the shadows and the intents of other syncs have them.
 	Values []model.Tuple
-	// Entries has the model.EntriesField of each collection that expressions read, and to which such a sync may have added.
+	// Entries lists the collections, such as the comments, that the binding's expressions read and to which such a sync may have
+	// added. Each is named by its model.EntriesField.
 	Entries []string
-	// TracedValues is like Values for links that have ended, and has fingerprints. HasReplacedValues means that the store has more.
-	TracedValues      []uint64
+	// TracedValues is like Values for links that have ended. It has the fingerprints of the values; see [Fingerprints].
+	TracedValues []uint64
+	// HasReplacedValues is true if the store still has fingerprints of values that the record no longer has. TracedValues omits
+	// them.
 	HasReplacedValues bool
-	// TracedEntries has the EntryFingerprint of each entry that such a link has added, with true for those that may be passed on.
+	// TracedEntries has the EntryFingerprint of each comment or file that an ended link has added. The value is true if the entry
+	// may be passed on.
 	TracedEntries map[uint64]bool
 
-	Links    []NeighborLink
-	Source   crdt.Pact // the pact from whose partner the record came, or whose values it has
-	Customer crdt.Pact // the pact of another customer with whom the record is linked
-	// KeptApart means that the user has chosen that nothing passes from Source to this sync.
+	// Links has the record's links in the agent's other pacts.
+	Links []NeighborLink
+	// Source is the pact from whose partner the record came, or whose values the record has. It is "" if there is no such pact.
+	Source crdt.Pact
+	// Customer is the pact of another customer with whom the record is linked, or "". It is set only if this site is the provider
+	// in both pacts.
+	Customer crdt.Pact
+	// KeptApart is true if the user has chosen that nothing passes from Source to this sync.
 	KeptApart bool
-	// Undecided means that some of Values stay behind although nobody has chosen that.
+	// Undecided is true if some of Values are not sent only because nobody has chosen whether they pass on.
 	Undecided bool
 
 	// FormerOwner is like Source and Customer for a link that has ended. It names the partner, or else the sync.
 	FormerOwner string
-	// InDoubt means that the agent has created the record for a sync that it no longer knows.
+	// InDoubt is true if the agent has created the record for a sync that the agent no longer knows.
 	InDoubt bool
 }
 
-// NeighborLink is the link of the same local record in another pact, or one that an operator has ended.
+// NeighborLink is the link of the same local record in a neighbor, which is a system that syncs the same local records in another
+// pact. It may also be a link that an operator has ended.
 type NeighborLink struct {
 	model.Neighbor
-	ID     crdt.RecordID  // zero if there is neither
-	Shadow *shadow.Record // nil unless it is linked
-	Write  *Intent        // nil if none is open
+	// ID is the shared record in the neighbor's pact. It is zero if the record has neither a link nor an ended link there.
+	ID crdt.RecordID
+	// Shadow is the record's shadow in the neighbor. It is nil unless the record is linked there.
+	Shadow *shadow.Record
+	// Write is the neighbor's open write of the record, or nil.
+	Write *Intent
 }
 
-// Claimant returns the pact that keeps rc.Rec from entering this one, or "". A record that has been in this pact
-// before may return unless another customer has it now.
+// Claimant returns the other pact that keeps rc.Rec from entering this pact, or "". A record that has been in this pact before
+// may return, unless another customer has it now.
 func (rc *Context) Claimant() crdt.Pact {
 	if rc.Shadow != nil {
 		return rc.Origin.Customer
@@ -133,22 +154,31 @@ func (rc *Context) Claimant() crdt.Pact {
 	return cmp.Or(rc.Origin.Customer, rc.Origin.Source)
 }
 
-// isClaimed reports whether another sync, which may have ended, keeps rc.Rec from entering this one.
+// isClaimed reports whether another sync, which may have ended, keeps rc.Rec from entering this sync.
 func (rc *Context) isClaimed(c Claim) bool {
-	return rc.Claimant() != "" || rc.Shadow == nil && !c.Continues && (rc.Origin.FormerOwner != "" || rc.Origin.InDoubt)
+	isNewHere := rc.Shadow == nil && !c.Continues
+	hadOtherSync := rc.Origin.FormerOwner != "" || rc.Origin.InDoubt
+	return rc.Claimant() != "" || isNewHere && hadOtherSync
 }
 
-// IsUndecided reports whether an entry that Copies lacks may be one all the same, because another sync has not yet
-// confirmed its write, or recovered its links.
+// IsUndecided reports whether the entry e may be a copy that another sync has added, although EntryFacts.Copies does not list it.
+// That is possible while the other sync has not confirmed a write that adds an entry, or has not recovered its links after the
+// store was lost or restored.
 func (o *Origin) IsUndecided(env *Env, collection connectors.Collection, e *connectors.Entry) bool {
 	return slices.ContainsFunc(o.Links, func(l NeighborLink) bool {
 		isAdding := len(l.Write.Adds(collection)) > 0
-		return isAdding || e.Author.Self && l.Shadow != nil && l.Shadow.Generation < env.Self.Generation && !l.Shadow.State().IsPaused()
+		return isAdding || e.Author.Self && l.awaitsRecovery(env)
 	})
+}
+
+// awaitsRecovery reports whether the link syncs, but its shadow has not been recovered since the store was lost or restored.
+func (l *NeighborLink) awaitsRecovery(env *Env) bool {
+	return l.Shadow != nil && l.Shadow.Generation < env.Self.Generation && !l.Shadow.State().IsPaused()
 }
 
 // Published is what the pact has about a record's link.
 type Published struct {
+	// Link is the record's link register for this system.
 	Link crdt.Register
 	// ShadowDigest is nil if Link does not name this local record.
 	ShadowDigest *model.ShadowDigest
@@ -158,14 +188,14 @@ type Published struct {
 // from a sealed link register or from a correlation key, and never from a value that a partner chooses,
 // such as a record ID or a natural key. The zero Claim is that of any record in the system.
 type Claim struct {
-	// Linked means that this agent has linked the record in this pact.
+	// Linked is true if this agent has linked the record in this pact.
 	Linked bool
-	// Exempt means that this agent created the record in this pact, or that an operator linked it, and
-	// that it has not matched the binding since. See shadow.Record.Exempt.
+	// Exempt is true if the record syncs without meeting the binding's match, because this agent created it in this pact or an
+	// operator linked it. The exemption ends when the record first matches.
 	Exempt bool
-	// Continues means that an earlier sync with the same other side had linked the record.
+	// Continues is true if an earlier sync with the same other side had linked the record.
 	Continues bool
-	// Unselected means that the record is shared only on request or by a backfill, and neither has happened.
+	// Unselected is true if the record is shared only on request or by a backfill, and neither has happened.
 	Unselected bool
 }
 
@@ -178,8 +208,8 @@ const (
 	MatchFailed                // the binding's match cannot be evaluated
 	Unselected                 // see Claim.Unselected
 	Restricted                 // the record is in scope, but restricted in its system
-	OtherPact                  // the record is in scope, but belongs to another pact, or did; see Origin
-	Erased                     // the record is the copy of an erased one; package erasure decides that
+	OtherPact                  // the record is in scope, but belongs or belonged to another pact; see Origin
+	Erased                     // the record is the copy of an erased record; package erasure decides that
 	Archived                   // the record is deleted, but a create with its natural key would restore it
 	Admitted                   // values may be sent from the record, and written to it
 )
@@ -187,10 +217,11 @@ const (
 // Admission is the result of [Admit].
 type Admission struct {
 	Verdict Verdict
-	// Linkable reports whether the record may have a link. Unless it is admitted, that link is paused.
+	// Linkable is true if the record may have a link. Unless the record is admitted, that link is paused.
 	Linkable bool
-	// Matches reports whether the binding's match is true, and Problem why it has failed, if it has.
+	// Matches is true if the record meets the binding's match.
 	Matches bool
+	// Problem is why the match cannot be evaluated, or nil.
 	Problem *model.Problem
 }
 
@@ -202,11 +233,14 @@ func Admit(rc *Context, c Claim) Admission {
 	var a Admission
 	a.Matches, a.Problem = rc.Sys.Binding.InScope(rc.Rec.Fields)
 	a.Matches = a.Matches && a.Problem == nil
-	inScope := (a.Matches || rc.FollowsParent) && !c.Unselected || c.Exempt || rc.Shadow.IsFollower() || c.Linked && rc.Sys.KeepOutOfScope
+	selected := (a.Matches || rc.FollowsParent) && !c.Unselected
+	needsNoMatch := c.Exempt || rc.Shadow.IsFollower() || c.Linked && rc.Sys.KeepOutOfScope
+	inScope := selected || needsNoMatch
+	belongsHere := c.Linked || c.Exempt || rc.Shadow.IsFollower()
 	switch {
 	case inScope && rc.IsRestricted():
 		a.Verdict = Restricted
-	case inScope && !c.Linked && !c.Exempt && !rc.Shadow.IsFollower() && rc.isClaimed(c):
+	case inScope && !belongsHere && rc.isClaimed(c):
 		a.Verdict = OtherPact
 	case inScope:
 		a.Verdict = Admitted
@@ -219,7 +253,7 @@ func Admit(rc *Context, c Claim) Admission {
 	return a
 }
 
-// PactField returns the pact's field f, or a zero field if there is none, as for an element of a set.
+// PactField returns the pact's field f, or a zero field if the pact has no such field, as for an element of a set.
 // The result must not be modified.
 func (rc *Context) PactField(f crdt.Field) *pact.Field {
 	if field, ok := rc.Pact.Field(f); ok {

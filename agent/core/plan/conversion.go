@@ -15,11 +15,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
-// This file decides which local values match a value of the pact to which they do not convert. The guide to
-// "entente verify" lists the same conversions.
+// This file helps "entente verify" with a local value that is not exactly the pact's value, although the field is synced. The
+// system may only have stored the value in its own form, such as a time without milliseconds, or the value may really differ.
+// explainValue is the entry point. The guide to "entente verify" lists the same conversions.
 
-// explainValue returns why observed does not convert to the value in r. The shadow claims that it does, so this tests
-// the values.
+// explainValue returns why the local values observed do not convert to the value in r. The shadow claims that they represent that
+// value, so explainValue ignores the shadow's version and compares the values themselves.
 func explainValue(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) verified.Reason {
 	val, ok := r.readable()
 	if !ok {
@@ -61,8 +62,8 @@ func isColumn(p *FieldPlanner, f crdt.Field) bool {
 	return p.Sys.Capabilities.Table && (field.Exact || slices.ContainsFunc(field.Parts, func(part pact.Field) bool { return part.Exact }))
 }
 
-// isShortened reports whether observed is the text full as far as it fits into the system. A user may have edited it
-// since, which moves the cut, or have written below its mark.
+// isShortened reports whether observed is the text full, cut off where it no longer fits into the system. A user may since have
+// edited the text, which moves the cut, or may have written below the mark that shows the cut.
 func isShortened(p *FieldPlanner, f crdt.Field, full value.Value, observed model.Tuple) bool {
 	truncater, ok := truncaterOf(p)
 	if !ok {
@@ -73,12 +74,15 @@ func isShortened(p *FieldPlanner, f crdt.Field, full value.Value, observed model
 	}
 	local := p.Locals(f)[0]
 	start, end, marked := strings.Cut(observed.Get(local).AsText(), model.ShortenedMark)
-	return truncater.Truncated(f, full, observed) || marked && strings.HasSuffix(model.Letters(full.AsText()), model.Letters(end)) &&
-		truncater.Truncated(f, full, model.Tuple{{Name: local, Value: value.Text(start + model.ShortenedMark)}})
+	if truncater.Truncated(f, full, observed) {
+		return true
+	}
+	hasEndBelowMark := marked && strings.HasSuffix(model.Letters(full.AsText()), model.Letters(end))
+	return hasEndBelowMark && truncater.Truncated(f, full, model.Tuple{{Name: local, Value: value.Text(start + model.ShortenedMark)}})
 }
 
-// explainWrite returns Converted if observed is the given writes in the system's form, Unsupported if the system cannot
-// store them exactly, and otherwise Drifted.
+// explainWrite compares observed with writes, the local values that the agent would write. It returns Converted if observed is
+// the system's form of those values, Unsupported if the system cannot store them exactly, and otherwise Drifted.
 func explainWrite(p *FieldPlanner, f crdt.Field, observed, writes model.Tuple) verified.Reason {
 	want, _ := model.Overlay(observed, writes).Only(p.Locals(f))
 	stored, unreadable := p.Sys.Binding.Get(f, observed)
@@ -98,8 +102,8 @@ func explainWrite(p *FieldPlanner, f crdt.Field, observed, writes model.Tuple) v
 	return verified.Drifted
 }
 
-// matches reports whether stored counts as equal to written. In plain text, punctuation is content, unless the text has
-// no letters, as a phone number.
+// matches reports whether the value stored counts as equal to the value written. In plain text, case and spacing may differ, but
+// punctuation must not. Punctuation may differ in a text without letters, such as a phone number.
 func matches(p *FieldPlanner, f crdt.Field, written, stored value.Value) bool {
 	if isColumn(p, f) {
 		return isSameDatum(written, stored)
@@ -111,8 +115,8 @@ func matches(p *FieldPlanner, f crdt.Field, written, stored value.Value) bool {
 	return isSameContent(written, stored)
 }
 
-// isSameContent reports whether stored is written in a system's format: with other case, spacing or markup, or as a
-// time of the system's precision.
+// isSameContent reports whether the value stored is the value written in a system's format: a text with other case, spacing or
+// markup, or a time with the system's precision.
 func isSameContent(written, stored value.Value) bool {
 	if written.Kind() == value.KindTime && stored.Kind() == value.KindTime {
 		return slices.ContainsFunc([]time.Duration{time.Millisecond, time.Second, time.Minute, 24 * time.Hour}, func(unit time.Duration) bool {
@@ -131,7 +135,7 @@ func isSameDatum(a, b value.Value) bool {
 		return true
 	case x != nil && y != nil:
 		return x.Cmp(y) == 0
-	case aIsWall && bIsWall: // in an array, each site gives it the offset of its own zone
+	case aIsWall && bIsWall: // in an array, each site gives a time without a zone the offset of its own zone
 		return s.Format(literal.WallLayout) == t.Format(literal.WallLayout)
 	case aIsTime && bIsTime: // SQLite keeps the notation that an application wrote
 		return s.Equal(t)
@@ -143,7 +147,8 @@ func isSameDatum(a, b value.Value) bool {
 	return false
 }
 
-// changesNumber reports whether b has another number than a, also in a part, or another number of items.
+// changesNumber reports whether a and b are different numbers, or lists of different lengths. It also compares their parts and
+// items.
 func changesNumber(a, b value.Value) bool {
 	if x, y := rationalOf(a), rationalOf(b); x != nil && y != nil {
 		return x.Cmp(y) != 0
@@ -151,7 +156,7 @@ func changesNumber(a, b value.Value) bool {
 	return a.Kind() == value.KindList && b.Kind() == value.KindList && a.Len() != b.Len() || anyPart(a, b, changesNumber)
 }
 
-// isRounded reports whether stored is the number or amount written, with fewer places.
+// isRounded reports whether the value stored is the number or amount written with fewer decimal places, such as 1.23 for 1.234.
 func isRounded(written, stored value.Value) bool {
 	x, y := rationalOf(written), rationalOf(stored)
 	if x == nil || y == nil {
@@ -163,7 +168,7 @@ func isRounded(written, stored value.Value) bool {
 	return x.Abs(x.Sub(x, y)).Cmp(unit) < 0
 }
 
-// anyPart reports whether test is true for one of the pairs of elements that two lists, or two maps, have in common.
+// anyPart reports whether test is true for any two elements at the same index of two lists, or under the same key of two maps.
 func anyPart(a, b value.Value, test func(x, y value.Value) bool) bool {
 	if a.Kind() == value.KindList && b.Kind() == value.KindList {
 		for i := range min(a.Len(), b.Len()) {

@@ -12,18 +12,24 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A counter's value is the sum of a baseline register and one share register per author. An agent adds local deltas
-// to its own share, and writes the sum. Its shadow has the local number up to which all deltas were emitted. If that
-// number is unknown, the field is held: a guess could count a delta twice.
+// This file has the rules for a counter, which is a number whose concurrent changes add up. If two shops each sell one item of a
+// stock of 10, both end with 8.
 //
-// All amounts here are in the units of the registers; see pact.Scale. Only the binding converts a local number to them.
+// A counter's value is the sum of a baseline register and one share register per author. An agent adds each local change, or
+// delta, to its own share, and writes the sum to its system. The shadow has the local number up to which all deltas were emitted.
+// If that number is unknown, the field is held: a guess could count a delta twice.
+//
+// All amounts here are in the units of the registers; see pact.Scale. Only the binding converts a local number to those units.
 
 // CounterSum is the pact's state of a counter.
 type CounterSum struct {
 	crdt.Counter
-	BaselineRegister *Register // zero if there is none
-	Newest           *Register // the newest of its registers; zero if it was never written
-	Sum              int64
+	// BaselineRegister is the register of the baseline. It is zero if the counter has no baseline.
+	BaselineRegister *Register
+	// Newest is the newest of the counter's registers. It is zero if the counter was never written.
+	Newest *Register
+	// Sum is the counter's value.
+	Sum int64
 }
 
 // SumCounter adds up the registers of a counter. A Problem means that the sum is unknown.
@@ -54,6 +60,7 @@ func sumOf(p *FieldPlanner, f crdt.Field) (CounterSum, *model.Problem) {
 	return SumCounter(counterParts(p, f))
 }
 
+// capture sends the amount by which users have changed the number since the last capture.
 func (c counter) capture(p *FieldPlanner, f crdt.Field) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	observed, ok := p.Observed(f)
@@ -76,7 +83,8 @@ func (c counter) capture(p *FieldPlanner, f crdt.Field) {
 		c.initialSync(p, f, observed, val)
 		return
 	}
-	if isStale(p, f) && !sh.Observed.Equal(observed) { // no delta; Update writes the sum
+	if isStale(p, f) && !sh.Observed.Equal(observed) {
+		// The system suspects that the change is no edit, so it is no delta. Update writes the sum.
 		setUnshared(p, f, observed, sh.Version, shadow.UnsharedStale)
 		return
 	}
@@ -88,7 +96,8 @@ func (c counter) capture(p *FieldPlanner, f crdt.Field) {
 	}
 	switch action, delta := change.Decide(); action {
 	case CounterEmit:
-		// If the delta is held, the next read no longer has its history, and must find it as the difference.
+		// The shadow first gets the current number without the delta. If the delta is held, the next read no longer has its
+		// history, and must find the delta as the difference from the shadow.
 		local := b.Locals(f)[0]
 		before := pact.CounterScale(p.PactField(f)).Number(change.Current-delta, observed.Get(local))
 		setSynced(p, f, model.Tuple{{Name: local, Value: before}}, sh.Version)
@@ -154,8 +163,8 @@ func emitCounterDelta(p *FieldPlanner, f crdt.Field, observed model.Tuple, delta
 	emitCounterRegister(p, f, share, value.Int(sum), observed, r)
 }
 
-// emitCounterRegister emits one register of a counter and records the observed number as accounted
-// for.
+// emitCounterRegister emits val for register, which is a share or the baseline of the counter f. base is that register's current
+// version. The shadow then records that all deltas up to the observed number were emitted.
 func emitCounterRegister(p *FieldPlanner, f, register crdt.Field, val value.Value, observed model.Tuple, base *Register) {
 	if field, ok := p.Pact.Field(f); !ok || !field.MayWrite(p.Config.Site) {
 		holdNotWriter(p, f)
@@ -173,7 +182,8 @@ func emitCounterRegister(p *FieldPlanner, f, register crdt.Field, val value.Valu
 	finishEdit(p, f)
 }
 
-// initialSync also handles a number whose hold was released, and one in a stale store.
+// initialSync decides between the local number and the pact's sum when the shadow has no number to count from. That is so at the
+// first sync, after an operator has released the counter's hold, and after the store was lost or restored.
 func (counter) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value) {
 	c, problem := sumOf(p, f)
 	if awaitsKey(problem) {
@@ -187,7 +197,8 @@ func (counter) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, 
 	facts := InitialCounter{
 		Policy: p.Sys.OnInitialSync, Sends: p.Sys.Binding.Sends(f),
 		HasSum: !c.Newest.IsZero(), Released: !sh.Version.ID.IsZero(),
-		// A number that has never been synced does not have the safety stock subtracted yet.
+		// The binding may write less than the sum, to keep a safety stock. A number that has never been synced does not have that
+		// stock subtracted yet.
 		Equal: showsSum(p, f, c.Sum, observed) || !stale && c.Sum == val.AsInt(),
 		Stale: stale, Unaccounted: stale && (sh.Observed != "" || lags(p, f, &c, observed)),
 	}
@@ -203,6 +214,7 @@ func (counter) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, 
 	closeHoldIfReverted(p, f)
 }
 
+// update returns the write that gives the system the pact's sum.
 func (counter) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	b, caps := p.Sys.Binding, &p.Sys.Capabilities
 	locals := b.Locals(f)
@@ -213,6 +225,8 @@ func (counter) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	}
 	h, held := fieldHold(p, f)
 	newest := c.Newest.Op.ID()
+	// The sum is written only if the write cannot silently erase a concurrent change: the write is conditional, it adds a delta,
+	// or the history shows what it has replaced.
 	keepsEdits := caps.Conditional || slices.Contains(caps.Deltas, locals[0]) || p.HasHistory(locals)
 	pending := Pending{
 		Receives: b.Receives(f) && keepsEdits, Observed: complete, Held: held && blocksVersion(p, &h, newest),
@@ -240,6 +254,7 @@ func (counter) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	return admitWrite(p, f, observed, changed, c.Newest)
 }
 
+// confirm determines from which number later deltas count, after the write in.
 func (counter) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 	w := in.Fields.Get(f)
 	observed, complete := p.Observed(f)
@@ -263,7 +278,7 @@ func (counter) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 		return
 	case CounterFromWritten:
 		setSynced(p, f, writtenValues(w, observed), w.Version)
-		if p.Sys.Capabilities.Table { // for stopIfRowLoops
+		if p.Sys.Capabilities.Table { // stopIfRowLoops needs the time of the write
 			editField(p, f).WroteMillis = p.systemNow()
 		}
 	case CounterFromHistory:
@@ -310,8 +325,9 @@ func (counter) agrees(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool 
 	return problem == nil && (showsSum(p, f, c.Sum, observed) || c.Newest.IsZero() && isEmpty(observed))
 }
 
-// lags reports whether other agents changed a counter and the history shows that the agent's
-// writes here add up to a different amount. Without a history, any change since the shadow digest may be a user's.
+// lags reports whether the local number may lack deltas of other agents. It compares those deltas with the agent's writes in the
+// history, and is true if the amounts differ. Without a history, it is true if the number has changed since the last shadow
+// digest, because any such change may be a user's. It is false if no other agent has a share.
 func lags(p *FieldPlanner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 	locals := p.Locals(f)
 	unwritten, changed := int64(0), false
@@ -341,13 +357,14 @@ func lags(p *FieldPlanner, f crdt.Field, c *CounterSum, observed model.Tuple) bo
 	return unwritten != 0
 }
 
-// showsSum reports whether the local values of a counter are those that the binding writes for
-// sum. They are less than sum by the binding's safety stock.
+// showsSum reports whether a counter has the local values that the binding writes for sum. The local number is less than sum if
+// the binding keeps a safety stock.
 func showsSum(p *FieldPlanner, f crdt.Field, sum int64, local model.Tuple) bool {
 	return needsNoWrite(p, f, value.Int(sum), local)
 }
 
-// HoldAmbiguousCounter holds a number until an operator confirms or discards it. Its shadow gets version, unless it has one.
+// HoldAmbiguousCounter holds a number until an operator confirms or discards it. If the field's shadow has no version, it gets
+// the given version.
 func HoldAmbiguousCounter(p *FieldPlanner, f crdt.Field, version crdt.OpID) {
 	sh := editField(p, f)
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
@@ -392,17 +409,19 @@ const (
 // Step is one change of a counter in a system's history.
 type Step struct {
 	Old, New int64
-	ByAgent  bool
+	// ByAgent is true if the agent's write made the change.
+	ByAgent bool
 }
 
 // CounterHistory is the history of a counter since the last capture.
 type CounterHistory struct {
-	Complete bool // the system records the field, back to that capture
+	// Complete is true if the system records the field's changes, and Steps reaches back to that capture.
+	Complete bool
 	Steps    []Step
 }
 
-// Delta sums the steps that were not made by the agent. ok is false unless the history leads from
-// one number to the other without a gap.
+// Delta sums the steps that were not made by the agent. ok is false unless the history leads from the number from to the number
+// to without a gap.
 func (h CounterHistory) Delta(from, to int64) (delta int64, ok bool) {
 	for _, s := range h.Steps {
 		if s.Old != from {
@@ -418,13 +437,19 @@ func (h CounterHistory) Delta(from, to int64) (delta int64, ok bool) {
 
 // CounterChange describes a counter that has a shadow.
 type CounterChange struct {
-	Sends             bool // the binding sends the field
-	Previous, Current int64
-	History           CounterHistory
-	LateDeltas        []int64 // deltas of writes that timed out and may still take effect
+	// Sends is true if the binding sends the field.
+	Sends bool
+	// Previous is the number in the shadow.
+	Previous int64
+	// Current is the number that was just read.
+	Current int64
+	History CounterHistory
+	// LateDeltas has the deltas of the agent's writes that timed out and may still take effect.
+	LateDeltas []int64
 }
 
-// Decide returns CounterEmit with the users' delta, CounterNothing or CounterAmbiguous.
+// Decide returns CounterEmit with the users' delta, or CounterNothing if there is nothing to send. It returns CounterAmbiguous if
+// the difference equals the delta of a write that timed out, and no history shows who made the change.
 func (c CounterChange) Decide() (action CounterAction, delta int64) {
 	delta, inHistory := c.History.Delta(c.Previous, c.Current)
 	if !inHistory {
@@ -441,10 +466,14 @@ func (c CounterChange) Decide() (action CounterAction, delta int64) {
 
 // CounterReadBack describes a counter in the first read after its write.
 type CounterReadBack struct {
-	Create    bool // the write created the record
-	Done      bool // the write is known to have happened; otherwise it is ambiguous
-	InHistory bool // the history leads from the number before the write to the current one
-	Untouched bool // both the number and the record's revision are the same as before the write
+	// Create is true if the write created the record.
+	Create bool
+	// Done is true if the write is known to have happened. Otherwise the write is in doubt.
+	Done bool
+	// InHistory is true if the history leads from the number before the write to the current number.
+	InHistory bool
+	// Untouched is true if both the number and the record's revision are the same as before the write.
+	Untouched bool
 }
 
 // Decide returns from where later deltas are counted, CounterNothing if the write did not happen,

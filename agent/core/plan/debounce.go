@@ -6,9 +6,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// An edit of a debounced field is neither emitted nor overwritten until it has stayed unchanged for
-// the debounce time. The shadow keeps the old version meanwhile, so the op gets the same base and
-// time as without the delay.
+// A binding can debounce a field, so that several quick edits are sent as one. An edit of such a field is neither emitted nor
+// overwritten until the value has stayed unchanged for the debounce time. The shadow keeps the old version meanwhile, so the op
+// gets the same base and time as without the delay.
 
 // debounceEdit reports whether an observed change of f must still wait, and if so enqueues a read
 // for the end of the wait. Initial sync and recovery do not wait, because the evidence that they

@@ -10,10 +10,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// DefendedEdit is the local edit to which a field's conflict policy applies if the edit loses: the
-// newest one, or the op that the policy has since emitted in its place. An older edit that lost
-// stays a conflict. Fields with the policy "newest" have none.
+// This file keeps what the agent needs to apply a conflict policy to an edit that may lose later. It stores the agent's newest
+// edit of each field with such a policy. For the policy "merge", it also stores the values that the edit descends from, so that
+// findCommonAncestor can find the base of a three-way merge.
+
+// DefendedEdit is the local edit to which a field's conflict policy applies if the edit loses. It is the agent's newest edit of
+// the field, or the op that the policy has since emitted in place of that edit. An older edit that lost stays a conflict. A field
+// for which [NewestWins] is true has no defended edit.
 type DefendedEdit struct {
+	// Op is the op that carries the edit.
 	Op crdt.OpID
 	// Merges counts the consecutive merges made for the edit.
 	Merges uint64
@@ -39,7 +44,7 @@ const (
 	maxAncestorBytes = 192 << 10
 )
 
-// defendedEdit returns the defended edit of f, or a zero one. It must not be modified.
+// defendedEdit returns the defended edit of f, or a zero DefendedEdit. The result must not be modified.
 func defendedEdit(p *FieldPlanner, f crdt.Field) *DefendedEdit {
 	return cmp.Or(p.Defended[f], &DefendedEdit{})
 }
@@ -66,8 +71,8 @@ func recordDefendedEdit(p *FieldPlanner, field *pact.Field, op crdt.OpID, base s
 	setDefendedEdit(p, field.Name, next)
 }
 
-// addAncestor appends an ancestor and enforces the limits. The oldest is dropped last, because a
-// site that was offline for long is most likely to have seen it.
+// addAncestor appends an ancestor and enforces the limits. It drops the second oldest ancestor first, and keeps the oldest
+// ancestor as long as it can, because a site that was offline for long is most likely to have seen the oldest.
 func (c *DefendedEdit) addAncestor(ancestor Ancestor) {
 	c.Ancestors = append(slices.Clip(c.Ancestors), ancestor)
 	size := func() (n int) {
@@ -82,8 +87,8 @@ func (c *DefendedEdit) addAncestor(ancestor Ancestor) {
 	}
 }
 
-// ancestorOf returns the value of the version v, whose own ancestors are earlier. It must be called
-// before the shadow is updated with the edit made on v.
+// ancestorOf returns the version v of f as an Ancestor, with its value. earlier lists the ancestors of v. ancestorOf must be
+// called before the shadow is updated with the edit that was made on v.
 func ancestorOf(p *FieldPlanner, f crdt.Field, v shadow.Version, earlier []Ancestor) Ancestor {
 	out := Ancestor{ID: v.ID}
 	r := openedRegister(p, sharedRegisters(p).Delivered(f))
@@ -91,8 +96,8 @@ func ancestorOf(p *FieldPlanner, f crdt.Field, v shadow.Version, earlier []Ances
 		out.Origin, out.Value = r.Origin, val
 		return out
 	}
-	// A version that has been replaced still has its origin. One that is pending, has lost or was
-	// skipped by the feed may have only the origin of its base.
+	// A version that was current and has been replaced still has its own origin. A version that is pending, has lost or was
+	// skipped by the feed may have only the origin of its base, which must not be stored as its own.
 	inherited := slices.ContainsFunc(earlier, func(a Ancestor) bool { return a.Origin == v.Origin })
 	if !inherited && pendingEntry(p, v.ID) == nil && conflictLostBy(p, f, v.ID) == nil {
 		out.Origin = v.Origin
@@ -105,15 +110,16 @@ func ancestorOf(p *FieldPlanner, f crdt.Field, v shadow.Version, earlier []Ances
 	return out
 }
 
-// findCommonAncestor returns the newest value that both c and the version r descend from, and
-// reports false if none is certain. r descends from its predecessors. It descends from another
-// version only if no conflict occurred in between, because later versions do not contain the edit
-// of a conflict's loser. That cannot be the case if r and loser, the op of c, both continue the
-// ancestor, and neither author has seen a later version in the feed.
+// findCommonAncestor returns the newest value from which both the defended edit c and the current version r descend. loser is the
+// op of c. ok is false if no such value is certain.
+//
+// r certainly descends from its predecessors. It descends from any other version that its author had seen only if no conflict
+// occurred in between, because later versions do not contain the edit of a conflict's loser. No such conflict is possible if r
+// and loser both continue the ancestor, and neither author has seen a later version in the feed.
 func findCommonAncestor(p *FieldPlanner, c *DefendedEdit, loser *crdt.Op, r *Register) (val value.Value, ok bool) {
 	preds := predecessorsOf(p, r)
-	// A conflict that one of these has won does not separate r from an ancestor: the winner is r, or
-	// r's author had not seen it.
+	// A conflict whose winner is in harmless does not separate r from an ancestor: that winner is r itself, or r's author had not
+	// seen it.
 	harmless := []crdt.OpID{r.Op.ID(), loser.ID()}
 	for _, ancestor := range slices.Backward(c.Ancestors) {
 		if slices.Contains(preds, ancestor.ID) {
@@ -123,7 +129,8 @@ func findCommonAncestor(p *FieldPlanner, c *DefendedEdit, loser *crdt.Op, r *Reg
 			harmless = append(harmless, ancestor.ID)
 			continue
 		}
-		if r.Op.Base.Origin == ancestor.Origin && loser.Base.Origin == ancestor.Origin && !r.Op.Base.Pred.IsZero() && !p.IsOwnAuthor(r.Op.Author) {
+		bothContinue := r.Op.Base.Origin == ancestor.Origin && loser.Base.Origin == ancestor.Origin
+		if bothContinue && !r.Op.Base.Pred.IsZero() && !p.IsOwnAuthor(r.Op.Author) {
 			return ancestor.Value, true
 		}
 		// A version may have lost a conflict between ancestor and r.
@@ -131,7 +138,8 @@ func findCommonAncestor(p *FieldPlanner, c *DefendedEdit, loser *crdt.Op, r *Reg
 			isLater := other.Origin.Epoch != ancestor.Origin.Epoch || other.Origin.Offset > ancestor.Origin.Offset
 			return isLater && other.Winner.ID != ancestor.ID && !slices.Contains(harmless, other.Winner.ID)
 		})
-		// A merge adds the other site's changes as they are, so an earlier ancestor serves too.
+		// After a conflict, the search goes on only if c is a merge. A merge adds the other site's changes as they are, so an
+		// earlier ancestor serves too.
 		if !conflicted || c.Merges == 0 {
 			return ancestor.Value, !conflicted
 		}
@@ -161,12 +169,13 @@ func (c *DefendedEdit) seenByWinner(conflict *Conflict, cur *Register) bool {
 		cur.Op.ID() == conflict.Winner.ID && base.Origin.Epoch == c.Restates.Origin.Epoch && base.Origin.Offset >= c.Restates.Origin.Offset
 }
 
-// Once this agent has merged another site's edit, that site no longer defends it. Until the merge is
-// written, the local value lacks that edit, so a user's next edit must not replace the merge as it is.
+// Once this agent has merged another site's edit, that site no longer defends its edit. Until the agent has written the merge to
+// its system, the local value lacks the other site's edit. If a user edits the field in that time, the new value must not simply
+// replace the merge.
 
-// rebaseEdit applies val, a local edit of the version base, to this agent's merge that the system
-// does not have yet. It returns the result and the merge's version. It returns val and nil if there
-// is no such merge or the changes overlap; the edit is then an ordinary concurrent one.
+// rebaseEdit applies val, a local edit of the version base, to this agent's merge that the system does not have yet. It returns
+// the result and the merge's version. It returns val and nil if there is no such merge, or if the changes overlap. The edit is
+// then an ordinary concurrent edit.
 //
 // The shadow must keep its version after a rebased edit, so that the result gets written.
 func rebaseEdit(p *FieldPlanner, field *pact.Field, val value.Value, base shadow.Version) (value.Value, *Register) {
@@ -187,8 +196,8 @@ func rebaseEdit(p *FieldPlanner, field *pact.Field, val value.Value, base shadow
 	return merged, onto
 }
 
-// findUnwrittenMerge returns the field's defended op if it combines the shadow's version with another
-// one and is not written yet. Otherwise it returns a zero register.
+// findUnwrittenMerge returns the field's defended op if that op combines the shadow's version with another version, and is not
+// written to the system yet. Otherwise it returns a zero register.
 func findUnwrittenMerge(p *FieldPlanner, f crdt.Field) *Register {
 	written := p.Shadow.Field(f).Version
 	defended := defendedEdit(p, f)

@@ -5,9 +5,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A field depends on a status if the binding maps it and also gives it a constant for that status, as it does with a
-// resolution. Systems accept such a field only with the status, and set it themselves if they ignore the written
-// value. Neither the constant nor the system's choice may replace the value that a partner has chosen.
+// This file handles a field that depends on a status, as a ticket's resolution does. A field depends on a status if the binding
+// maps the field, and also writes a constant to it along with that status. Systems accept such a field only together with the
+// status, and set the field themselves if they ignore the written value. Neither the constant nor the system's choice may replace
+// the value that a partner has chosen.
 
 // statusOf returns the status on which f depends, or "".
 func statusOf(p *FieldPlanner, f crdt.Field) crdt.Field {
@@ -17,13 +18,15 @@ func statusOf(p *FieldPlanner, f crdt.Field) crdt.Field {
 	return ""
 }
 
-// awaitsStatus reports whether the planned write only takes a step toward the status on which f depends.
+// awaitsStatus reports whether f must wait, because the planned write only makes an intermediate workflow transition toward the
+// status on which f depends.
 func awaitsStatus(p *FieldPlanner, f crdt.Field, planned *FieldWrites) bool {
 	status := statusOf(p, f)
 	return planned.Has(status) && atIntermediateStatus(p, status, planned.Get(status).Writes)
 }
 
-// withDependents returns the writes of a status with the pact's values in place of the constants.
+// withDependents returns the writes of a status, in which the constant for each dependent field is replaced with the pact's value
+// of that field. The constant stays if the pact has no value.
 func withDependents(p *FieldPlanner, status crdt.Field, writes model.Tuple) model.Tuple {
 	if len(writes) < 2 {
 		return writes
@@ -34,7 +37,7 @@ func withDependents(p *FieldPlanner, status crdt.Field, writes model.Tuple) mode
 			continue
 		}
 		if val, ok := desiredRegister(p, f).readable(); ok && !val.IsNull() {
-			own, _ := put(p, f, val, nil) // with a problem, the constant stays and f is held
+			own, _ := put(p, f, val, nil) // if the value cannot be converted, the constant stays and f is held
 			writes = model.Overlay(writes, own)
 		}
 	}

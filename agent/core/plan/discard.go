@@ -7,16 +7,21 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// DiscardSkippedEdits copies skipped local edits into the shadow, so that they are not emitted and
-// incoming writes resume. It follows [Capture], so an edit that has become valid is still sent.
+// This file gives up local values in favor of the pact's values. That happens when an operator skips a held edit, when a system
+// was restored from a backup, and when a user has edited a field that is only meant to show the pact's value.
+
+// DiscardSkippedEdits handles the held edits that an operator has skipped. It copies them into the shadow, so that they are not
+// emitted and incoming writes resume. It runs after [Capture], so an edit that has become valid is still sent. open is the
+// record's open write, or nil.
 func DiscardSkippedEdits(p *FieldPlanner, open *Intent) {
 	p = newPass(p)
 	for _, d := range p.Record(p.Shadow.ID).Holds.Decisions {
 		f := d.Field
 		h, _ := fieldHold(p, f)
 		observed, complete := p.Observed(f)
-		// An open write is confirmed first.
-		if f == "" || isWriting(open, f) || !h.Outgoing || !isFieldSkipped(p, f) || !complete || emitSkippedUnsubscribe(p, f, observed) {
+		// A field of the open write waits until that write is confirmed.
+		isSkippedEdit := f != "" && !isWriting(open, f) && h.Outgoing && isFieldSkipped(p, f)
+		if !isSkippedEdit || !complete || emitSkippedUnsubscribe(p, f, observed) {
 			continue
 		}
 		if h.Code == model.BrakeChangeOut.Code() || h.Code == model.CodeUnrecognized {
@@ -28,7 +33,7 @@ func DiscardSkippedEdits(p *FieldPlanner, open *Intent) {
 	}
 }
 
-// DiscardLocal gives up the local values of a record, so that the pact's are written over them.
+// DiscardLocal gives up the local values of a record, so that the pact's values are written over them.
 func DiscardLocal(p *FieldPlanner) {
 	p = newPass(p)
 	for _, f := range p.Sys.Binding.Fields() {
@@ -38,15 +43,16 @@ func DiscardLocal(p *FieldPlanner) {
 	}
 }
 
-// discardLocal keeps a value that the pact never had: there is nothing to write back, so Capture emits it as an edit.
+// discardLocal keeps the local value if the pact never had a value for f. There is nothing to write back, so Capture emits the
+// local value as an edit.
 func (scalar) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if !desiredRegister(p, f).IsZero() {
 		revertToPactValue(p, f, observed)
 	}
 }
 
-// discardLocal removes an element that the pact never had, because it may be the system's spelling
-// of one that was removed.
+// discardLocal also removes a set element that the pact never had, because it may be the system's spelling of an element that was
+// removed.
 func (element) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	want := desiredRegister(p, f)
 	if want.IsZero() {
@@ -78,12 +84,14 @@ func restoresAtOnce(p *FieldPlanner, f crdt.Field) bool {
 	return p.Sys.RestoresEdits && p.Sys.Binding.Receives(f) && !p.Sys.Binding.Sends(f)
 }
 
-// awaitsClearing reports whether the value of a field that only receives was discarded, and its original never had one.
+// awaitsClearing reports whether the agent is to empty f. The field only receives, its local value was discarded, and the pact
+// has no value to write in its place.
 func awaitsClearing(p *FieldPlanner, f crdt.Field) bool {
-	return p.Shadow.Field(f).Unshared == shadow.UnsharedDiscarded && (isOneWayCopy(p, f) || restoresAtOnce(p, f)) && sourceRegister(p, f).IsZero()
+	return p.Shadow.Field(f).Unshared == shadow.UnsharedDiscarded && mirrorsPact(p, f) && sourceRegister(p, f).IsZero()
 }
 
-// planClearing returns the write that empties f. A write that the system has refused waits for the retry of its hold.
+// planClearing returns the write that empties f. ok is false if there is nothing to write, or if the write must wait. For
+// example, a write that the system has refused waits for the retry of its hold.
 func planClearing(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	observed, complete := p.Observed(f)
 	h, held := fieldHold(p, f)
@@ -92,14 +100,16 @@ func planClearing(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	}
 	writes := clearingWrites(p, f, observed)
 	if len(writes) == 0 {
-		setFirstValue(p, f, observed, shadow.UnsharedOneWay) // a later edit stays
+		// The field no longer awaits clearing, so a value that a user enters later stays.
+		setFirstValue(p, f, observed, shadow.UnsharedOneWay)
 		return w, false
 	}
 	keepUnshared(p, f, observed, writes)
 	return FieldWrite{Before: observed, Writes: writes}, true
 }
 
-// clearingWrites returns the local values that empty f, or none if it is empty or the binding cannot empty it.
+// clearingWrites returns the local values that empty f. It returns no values if f is already empty, or if the binding cannot
+// empty it.
 func clearingWrites(p *FieldPlanner, f crdt.Field, observed model.Tuple) model.Tuple {
 	writes, problem := put(p, f, value.Null(), p.Rec.Fields)
 	if problem != nil || isEmpty(observed) {

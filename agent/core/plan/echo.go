@@ -9,13 +9,21 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file uses a record's history to tell who has changed a field. An echo of the agent's own write must not be sent, although
+// the value differs from the shadow. A value that a user has changed and set back is sent, although it equals the shadow.
+
 // Echo describes the history entry that set a field to its current value.
 type Echo struct {
-	ByAgent      bool // the agent made the change
+	// ByAgent is true if the agent made the change.
+	ByAgent bool
+	// ByAutomation is true if a rule or bot of the system made the change.
 	ByAutomation bool
-	Written      bool          // the shadow's local value is the result of the agent's write
-	Delay        time.Duration // time between that write and the change
-	Normalized   bool          // the change affected only case, spacing or markup
+	// Written is true if the shadow's local value is the result of the agent's write.
+	Written bool
+	// Delay is the time between that write and the change.
+	Delay time.Duration
+	// Normalized is true if the change affected only case, spacing or markup.
+	Normalized bool
 }
 
 // Decide reports whether the change is the agent's write, or an automation's normalization of that
@@ -41,7 +49,7 @@ func isEchoOfOwnWrite(p *FieldPlanner, f crdt.Field, sh shadow.Field, observed m
 	if !ok || !last.New.Equal(observed.Get(last.Field)) {
 		return false
 	}
-	// Attribute has checked only the new changes. An older one that differs from the shadow is a held edit.
+	// Attribute has checked the authors of only the new changes. If an older change differs from the shadow, it is a held edit.
 	isNew := len(ownAccountChanges(p, last.Field)) > 0
 	echo := Echo{
 		ByAgent: last.Actor.Self && isNew && !siblingMayHaveWritten(p, f, observed), ByAutomation: last.Actor.Automation, Written: sh.WroteMillis > 0,
@@ -51,8 +59,9 @@ func isEchoOfOwnWrite(p *FieldPlanner, f crdt.Field, sh shadow.Field, observed m
 	return echo.Decide(model.EchoWindow)
 }
 
-// siblingMayHaveWritten reports whether a change by the agent's account may be a write through
-// another binding, which is an edit for this one. See lifecycle.HoldOutOfScope for unsubscribes.
+// siblingMayHaveWritten reports whether a change by the agent's account may be a write through a sibling, which is another
+// binding of the agent that syncs the same local records. For this binding, such a write is an edit. A sibling may write an
+// unsubscribe even to a record that it does not sync; see lifecycle.HoldOutOfScope.
 func siblingMayHaveWritten(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	return p.HasSibling || len(p.Sys.Siblings) > 0 && prevails(p, f, observed)
 }
@@ -82,24 +91,27 @@ func editedBack(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 		return false
 	}
 	last, ok := LastChange(changes, locals)
-	return ok && !last.Actor.Self && !last.Actor.Automation && last.New.Equal(observed.Get(last.Field)) &&
+	byUser := ok && !last.Actor.Self && !last.Actor.Automation
+	return byUser && last.New.Equal(observed.Get(last.Field)) &&
 		model.EqualTuple(InitialValues(changes, locals, observed), observed)
 }
 
-// captureEditBack emits the shadow's value again, because it may be newer than another site's edit.
+// captureEditBack handles a field that a user has changed and set back. It emits the shadow's value again, because the user's
+// choice may be newer than another site's edit.
 func captureEditBack(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	c := inspectChange(p, f, observed)
-	// Sent again, a value that stands for several, or for none, would change the pact's.
+	// A local value may stand for several pact values, or for no pact value. Sending it again would then change the pact's value.
 	inexact := c.OwnPerson || p.Shadow.Field(f).Person == shadow.PersonFallback || len(meaningsOf(p, f, observed)) > 1
-	if !c.Sends || c.Unmappable || inexact || c.EqualsPact && c.want.Op.ID() != p.Shadow.Field(f).Version.ID {
+	equalsOtherVersion := c.EqualsPact && c.want.Op.ID() != p.Shadow.Field(f).Version.ID
+	if !c.Sends || c.Unmappable || inexact || equalsOtherVersion {
 		captureValue(p, f, observed)
 		return
 	}
 	checkAndEmitEdit(p, f, observed, &c)
 }
 
-// isStale reports whether the agent writes f, and the system marks one of its local fields in
-// connectors.Record.Stale.
+// isStale reports whether the binding receives f, and the system suspects that the last change of a local field of f is no edit.
+// For example, a user has saved a form that was opened before the agent's write; see connectors.Record.Stale.
 func isStale(p *FieldPlanner, f crdt.Field) bool {
 	b := p.Sys.Binding
 	if len(p.Rec.Stale) == 0 || !b.Receives(f) {

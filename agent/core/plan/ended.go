@@ -10,9 +10,11 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// A copy keeps the correlation key of the sync that has created it. The agent's seed and the ID of that pact outlast the store, so the
-// key still proves which record is the original.
+// This file computes the correlation keys of a pact that has ended. A copy keeps the correlation key of the sync that has created
+// it. The key depends on the agent's secret seed and on the ID of that pact, and both outlast the store. So the key still proves
+// which record is the copy's original.
 
+// endedCipher returns the cipher that turned record IDs into correlation keys in an ended pact.
 func endedCipher(e *Env, ended *model.EndedPact, record crdt.Type) cipher.Block {
 	block, _ := aes.NewCipher(e.DeriveFromSeed("correlation", string(ended.Name), string(ended.ID[:]), string(record))) // see correlationCipher
 	return block

@@ -22,6 +22,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file has [Env], with the agent's identity and the lookups in its configuration. It also derives record IDs and correlation
+// keys from the agent's secret seed, so that they are the same after a restart or a lost store.
+
 // Env is what a step knows without the store: the configuration, the time and the agent's identity. It is not safe for
 // concurrent use.
 type Env struct {
@@ -33,7 +36,7 @@ type Env struct {
 	ids         derivedIDs
 	linkKey     *keyring.LinkCipher
 	readable    readableValue
-	withoutRefs *pact.Pact // the last in which MappedRefs has found no reference
+	withoutRefs *pact.Pact // the last pact in which MappedRefs has found no reference
 	bound       struct {   // the last result of SystemsOf
 		pact    crdt.Pact
 		systems []string
@@ -56,9 +59,11 @@ type Env struct {
 
 // Identity is the agent-wide state in the store.
 type Identity struct {
+	// Seed is the agent's secret, from which it derives record IDs, correlation keys and the key of its link registers.
 	Seed [32]byte
 	// SeedHash is stored in place of a Seed that comes from the configuration, and is otherwise zero.
-	SeedHash    [16]byte
+	SeedHash [16]byte
+	// Incarnation identifies this run of the agent. Its high bits are the time of the start; see [IncarnationAt].
 	Incarnation uint64
 	// Generation is 1 in a new store, and increases whenever the store turns out to be stale or
 	// rebuilt.
@@ -66,14 +71,15 @@ type Identity struct {
 	// AheadMillis is how far the agent's clock was ahead of the hub's when the hub refused a stamp.
 	// It is 0 if that never happened.
 	AheadMillis int64
-	NextIntent  model.IntentID
+	// NextIntent is the ID for the agent's next write.
+	NextIntent model.IntentID
 
-	// Leased is the incarnation under which this copy emitted its lease. It is reset to 0 when the
-	// store is opened or found to be stale.
+	// Leased is the incarnation under which this copy of the agent emitted its lease. It is reset to 0 when the store is opened
+	// or found to be stale.
 	Leased uint64
-	// Superseded is the incarnation of the copy that has taken over, or 0.
+	// Superseded is the incarnation of another copy of the agent that has taken over, or 0.
 	Superseded uint64
-	// LeaseRefused is the incarnation whose lease the hub refused. It does not try again.
+	// LeaseRefused is the incarnation whose lease the hub refused. That incarnation emits no further lease.
 	LeaseRefused uint64
 }
 
@@ -169,16 +175,20 @@ func (e *Env) PactOf(system string) *pact.Pact {
 	return e.view.pact
 }
 
-// BindingOf returns the configured binding of a system, or nil. Unlike that of a [Context], it is not adapted to a record.
+// BindingOf returns the configured binding of a system, or nil. Unlike the binding in a [Context], it is not adapted to a record.
 func (e *Env) BindingOf(system string) model.Binding { return e.Config.Systems[system].Binding }
 
-// Referenced reports whether any system's Targets (ByRef) or KeyTargets (ByKey) name a system.
+// Referenced says whether synced records may refer to the records of a system.
 type Referenced struct {
-	system       string
-	ByRef, ByKey bool
+	system string
+	// ByRef is true if any system has references to these records; see model.System.Targets.
+	ByRef bool
+	// ByKey is true if any system has foreign keys to these records; see model.System.KeyTargets.
+	ByKey bool
 }
 
-// Referenced describes a system that has a pact. The result is cached, because each row needs it and there may be hundreds of systems.
+// Referenced returns whether records may refer to the records of a system, which must have a pact. The result is cached, because
+// each row needs it and there may be hundreds of systems.
 func (e *Env) Referenced(system string) Referenced {
 	if c := &e.referenced; c.system != system {
 		*c = Referenced{system: system}
@@ -190,8 +200,10 @@ func (e *Env) Referenced(system string) Referenced {
 	return e.referenced
 }
 
-// KeepsPosition reports whether a system recovers from a position in its database, and so publishes no shadow digests. A position
-// says nothing about sets, counters and entries, nor about what another sync has written to the same rows.
+// KeepsPosition reports whether a system recovers from a position in its database, and so publishes no shadow digests. That
+// requires a database with a log. A position says nothing about sets, counters and entries, so the binding must map none of
+// these. Nor does it show what was written to the same rows through another system, so the system must have no neighbors (the
+// same records in other pacts), siblings (as other record types) or peers (other projects of the same binding).
 func (e *Env) KeepsPosition(system string) bool {
 	if c := &e.positioned; c.system != system {
 		sys, p := e.Config.Systems[system], e.PactOf(system)
@@ -252,8 +264,9 @@ func (e *Env) LinkKey() *keyring.LinkCipher {
 	return e.linkKey
 }
 
-// DeriveID returns an ID that depends on the agent's seed, a system, its pact and the other arguments. erased is the last
-// erased record whose copy had the key, or zero; the key's earlier IDs have tombstones.
+// DeriveID returns an ID that depends on the agent's seed, a system, its pact and the other arguments. erased is the last erased
+// record whose copy had the same local key, or zero. A new record with that key needs another ID, because the key's earlier IDs
+// have tombstones.
 func (e *Env) DeriveID(purpose, system string, key connectors.Key, entry string, erased crdt.RecordID) crdt.RecordID {
 	var name crdt.Pact
 	if b := e.BindingOf(system); b != nil {
@@ -299,7 +312,7 @@ func (e *Env) Correlation(p *pact.Pact, id crdt.RecordID) string {
 // CorrelatedID reverses Correlation. ok is false if key is malformed. The key of another agent, pact or
 // record type gives an ID that no partner can predict.
 func (e *Env) CorrelatedID(p *pact.Pact, key string) (id crdt.RecordID, ok bool) {
-	if key == "" { // most records have none
+	if key == "" { // most records have no correlation key
 		return id, false
 	}
 	id, err := crdt.ParseRecordID(key)
@@ -310,6 +323,7 @@ func (e *Env) CorrelatedID(p *pact.Pact, key string) (id crdt.RecordID, ok bool)
 	return id, true
 }
 
+// correlationCipher returns the cipher that turns the record IDs of p into correlation keys.
 func correlationCipher(e *Env, p *pact.Pact) cipher.Block {
 	if c := &e.ids; c.correlated != p || c.seed != e.Self.Seed {
 		block, _ := aes.NewCipher(deriveForPact(e, "correlation", p.Name, string(p.Record))) // fails only for other key sizes
@@ -326,7 +340,8 @@ func (e *Env) IsFresh(life crdt.Stamp) bool {
 	return e.Now-e.Self.AheadMillis-life.Millis() < MaxFreshAge.Milliseconds()
 }
 
-// IsGuarded reports whether a system has no key, and must choose between copying and linking its existing records.
+// IsGuarded reports whether a system takes part in the decision whether existing records are copied or linked. That decision is
+// needed if the record type has no natural key, so that nothing shows which records exist on both sides.
 func (e *Env) IsGuarded(system string) bool {
 	return e.Config.Systems[system].OnExisting != "" && len(e.PactOf(system).Key) == 0
 }

@@ -7,22 +7,27 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// ErasedCopy describes the local copy of an erased record.
+// ErasedCopy describes a local record whose shared record was erased. The agent deletes such a copy, or asks an operator to
+// delete it.
 type ErasedCopy struct {
 	*agentv1.ErasedCopy
-	Record     crdt.Key        // the erased record, without a field
-	Tombstones []crdt.Register // oldest first; there is at least one
-	// Expired means that no operator has asked for the erasure, and Requested that this agent's has asked to delete the copy too.
-	Expired, Requested bool
+	// Record is the key of the erased record, without a field.
+	Record crdt.Key
+	// Tombstones has the ops that erased the record, oldest first. It is never empty.
+	Tombstones []crdt.Register
+	// Expired is true if the record was erased automatically, without an operator's request.
+	Expired bool
+	// Requested is true if this agent's operator has erased the record, and has asked to delete the copy too.
+	Requested bool
 }
 
-// Is reports whether the copy has a state.
+// Is reports whether the copy is in the state s.
 func (c *ErasedCopy) Is(s model.CopyState) bool { return model.CopyState(c.State) == s }
 
-// IsOpen returns the result of [model.CopyState.IsOpen].
+// IsOpen reports whether the copy still needs the agent or an operator.
 func (c *ErasedCopy) IsOpen() bool { return model.CopyState(c.State).IsOpen() }
 
-// ID returns the hash of the copy's key, under which it has its hold and its intent.
+// ID returns the hash of the copy's key, which serves as the record ID of the copy's hold and intent.
 func (c *ErasedCopy) ID() (id crdt.RecordID) {
 	copy(id[:], c.KeyHash)
 	return id
@@ -37,7 +42,7 @@ func (c *ErasedCopy) Hold(message string) model.Hold {
 	}
 }
 
-// Task returns the hold that asks the operator to delete the copy. reason tells why the agent does not.
+// Task returns the hold that asks the operator to delete the copy. reason says why the agent does not delete it.
 func (c *ErasedCopy) Task(e *Env, reason string) model.Hold {
 	action := "delete it in its system"
 	if e.Config.Systems[c.System].Capabilities.Archives && !c.Expired {
@@ -46,14 +51,16 @@ func (c *ErasedCopy) Task(e *Env, reason string) model.Hold {
 	return c.Hold("and it no longer syncs; " + action + ", or skip this if it is anonymized or must be kept (" + reason + ")")
 }
 
-// IsReplacedBy reports whether rc.Rec is a new record under the copy's key. A record that comes back from the trash or a backup is not, if
-// its system has creation times.
+// IsReplacedBy reports whether rc.Rec is a new record that has reused the copy's key. If the system has creation times, a copy
+// that comes back from the trash or from a backup does not count as new. Without creation times, any record counts as new once
+// the copy was deleted.
 func (c *ErasedCopy) IsReplacedBy(e *Env, rc *Context) bool {
 	created := model.Millis(rc.Rec.Created)
 	switch {
 	case created == 0:
 		return c.Is(model.CopyDeleted)
-	case c.CreatedMillis == 0 && rc.Rec.CreatedBy.Self && !c.Is(model.CopyDeleted): // its create was in flight
+	case c.CreatedMillis == 0 && rc.Rec.CreatedBy.Self && !c.Is(model.CopyDeleted):
+		// The agent's create was in flight during the erasure, so this record is the copy itself.
 		return false
 	}
 	return created != c.CreatedMillis && CreatedAfter(e, rc, &c.Tombstones[0])

@@ -11,8 +11,11 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// IsFollowed reports whether followers receive the field f of p. Only an enum and the name of a status qualify,
-// because they do not contain a customer's text.
+// A follower is a local ticket that follows another shared record, as when several customers' tickets wait for one bug. It gets
+// that record's status and comments, and sends nothing. This file reduces a follower's binding accordingly.
+
+// IsFollowed reports whether followers receive the field f of p. Only the status and the resolution qualify, if they are enums,
+// and the name of the status. These fields do not contain a customer's text.
 func IsFollowed(p *pact.Pact, f crdt.Field) bool {
 	if f != "status" && f != "resolution" && f != model.StatusName {
 		return false
@@ -28,8 +31,8 @@ func FollowsSystem(sh *shadow.Record, site crdt.Site, system string) bool {
 	return atSite && model.SameBinding(followed, system)
 }
 
-// SetShadow sets rc.Shadow. For a follower, it also reduces the binding to one that sends nothing, and
-// receives only comments and the fields that IsFollowed.
+// SetShadow sets rc.Shadow. For a follower, it also reduces the binding: the follower sends nothing, and receives only comments
+// and the fields for which [IsFollowed] is true.
 func (rc *Context) SetShadow(sh *shadow.Record) {
 	if rc.Shadow = sh; !sh.IsFollower() {
 		return
@@ -48,6 +51,7 @@ func (rc *Context) SetShadow(sh *shadow.Record) {
 	rc.Sys.Binding, rc.Sys.ShareNumber = b, false
 }
 
+// followerBinding is the reduced binding of a follower.
 type followerBinding struct {
 	model.Binding
 	fields []crdt.Field
@@ -58,14 +62,16 @@ func (b *followerBinding) Fields() []crdt.Field                { return b.fields
 func (b *followerBinding) Collections() []model.CollectionRule { return b.rules }
 func (b *followerBinding) Sends(crdt.Field) bool               { return false }
 
+// followerRule is a follower's rule for comments. It receives them, and sends no comment.
 type followerRule struct{ model.CollectionRule }
 
 func (followerRule) SendsAny() bool { return false }
 
 func (followerRule) Sends(connectors.Entry) (bool, *model.Problem) { return false, nil }
 
-// AliasOf converts between the ID of a shared entry and the ID under which the linked record knows it. They
-// differ for a follower, because each copy of an entry needs a link, holds and a correlation key of its own.
+// AliasOf converts between the ID of a shared entry and the ID under which the linked record knows that entry, in either
+// direction. The two IDs differ only for a follower, because each copy of an entry needs a link, holds and a correlation key of
+// its own.
 func (rc *Context) AliasOf(child crdt.RecordID) crdt.RecordID {
 	if rc.Shadow.IsFollower() {
 		subtle.XORBytes(child[:], child[:], rc.Shadow.ID[:])

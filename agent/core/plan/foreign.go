@@ -14,8 +14,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// foreignFields returns the fields and set elements with a local value that came from a sync that does not pass it on to
-// this one. That includes the inputs of an expression. A consent is never one of them, because an unsubscribe must reach every system.
+// This file keeps the values of one sync out of another sync that has the same local record. For example, a customer's sync has
+// written a ticket's description, and the ticket is also shared with a supplier. Unless the user lets the first sync pass its
+// changes on, the description is "foreign" in the second sync, and is not sent. [Origin] has the values that other syncs have
+// written. For a link that has ended, it has only their fingerprints.
+
+// foreignFields returns the fields and set elements that have a foreign local value. The inputs of an expression count as local
+// values too. A consent is never foreign, because an unsubscribe must reach every system.
 func foreignFields(rc *Context) (foreign []crdt.Field) {
 	o := &rc.Origin
 	if len(o.Values)+len(o.TracedValues)+len(o.Entries) == 0 || rc.Rec == nil {
@@ -29,7 +34,8 @@ func foreignFields(rc *Context) (foreign []crdt.Field) {
 	return foreign
 }
 
-// isForeignInput reports whether one of the local values of f came from another sync, or is a list with an item that did.
+// isForeignInput reports whether the local field name, which the rule for f reads, has a foreign value or is a list with a
+// foreign item.
 func isForeignInput(rc *Context, f crdt.Field, name string) bool {
 	o, v := &rc.Origin, rc.Rec.Fields[name]
 	if _, isElement := f.ElementOf(); isElement {
@@ -37,19 +43,22 @@ func isForeignInput(rc *Context, f crdt.Field, name string) bool {
 		return slices.ContainsFunc(items, o.hasItem)
 	}
 	if v.IsNull() && len(rc.Locals(f)) > 1 && (rc.Shadow == nil || rc.Shadow.Field(f).Observed.Get(name).IsNull()) {
-		return false // it was empty before, like the resolution that is written along with an open status
+		// The field was empty before too, like the empty resolution that is written along with an open status.
+		return false
 	}
 	return slices.Contains(o.Entries, name) || o.HasValue(name, v) || slices.ContainsFunc(model.TextsOf(v), o.hasItem)
 }
 
-// stopsOwnEdit reports whether f is foreign because of one input, and a user has edited another, or added an item to the same list.
+// stopsOwnEdit reports whether a foreign value keeps a user's edit of f from being sent. Either the rule for f reads several
+// local fields, of which one is foreign and the user has edited another, or the user has added an item to a list with a foreign
+// item.
 func stopsOwnEdit(p *FieldPlanner, f crdt.Field) bool {
 	sh := p.Shadow.Field(f)
 	if !slices.Contains(p.pass.foreign, f) || !p.Sys.Binding.Sends(f) || f.IsPart() {
 		return false
 	}
 	if sh.Observed == "" && sh.Version.ID.IsZero() && p.Sys.Binding.Receives(f) {
-		return false // it was never synced, and gets the pact's value
+		return false // the field was never synced, and gets the pact's value
 	}
 	return slices.ContainsFunc(p.Locals(f), func(name string) bool {
 		now, before := p.Rec.Fields[name], sh.Observed.Get(name)
@@ -69,7 +78,8 @@ func holdStoppedEdit(p *FieldPlanner, f crdt.Field) {
 	holdLocalEdit(p, f, model.CodeValueOtherPact, "the edit is not sent, because the rule also reads "+foreign[0]+", which has content from another sync", false)
 }
 
-// HasValue reports whether a sync that does not pass it on has written v to the local field with a name.
+// HasValue reports whether v is a foreign value of the local field name: another sync has written v there, and does not pass it
+// on.
 func (o *Origin) HasValue(name string, v value.Value) bool {
 	return len(o.TracedValues) > 0 && slices.Contains(o.TracedValues, fingerprint(name, v)) || slices.ContainsFunc(o.Values, func(written model.Tuple) bool {
 		theirs, ok := written.Lookup(name)
@@ -101,7 +111,7 @@ func fingerprint(name string, v value.Value) uint64 {
 	return binary.BigEndian.Uint64(field[:])<<valueBits | uint64(binary.BigEndian.Uint16(content[:]))
 }
 
-// Fingerprints returns shadow.Trace.Values for the local values that a sync has written.
+// Fingerprints returns the fingerprints of the local values that a sync has written, for shadow.Trace.Values.
 func Fingerprints(written []model.Tuple) (all []uint64) {
 	for _, values := range written {
 		for name, v := range values.All() {
@@ -121,12 +131,13 @@ func Fingerprints(written []model.Tuple) (all []uint64) {
 	return all
 }
 
-// WithoutReplaced returns the fingerprints without those of the local fields that have another value now.
+// WithoutReplaced returns the fingerprints that may still apply to a record with the given local fields. It drops each
+// fingerprint whose field has another value now.
 func WithoutReplaced(fingerprints []uint64, fields map[string]value.Value) []uint64 {
 	if len(fingerprints) == 0 {
 		return nil
 	}
-	present := map[uint64]uint64{} // by the hash of the name
+	present := map[uint64]uint64{} // the fingerprints of the present values, by the hash of the field's name
 	for name, v := range fields {
 		f := fingerprint(name, v)
 		present[f>>valueBits] = f

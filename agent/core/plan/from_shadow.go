@@ -9,12 +9,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// maxFromShadowBytes limits the old and new values of an update that is planned without a read. The step
-// of a read holds a record that is too large for a transaction; other steps would stop the agent.
+// This file plans an update without reading the record first, which saves a table one read for each changed row. The shadow
+// stands in for the read. If the row has changed meanwhile, the write fails, because it is conditional on the shadow's revision.
+
+// maxFromShadowBytes limits the old and new values of an update that is planned without a read. If a record is too large for a
+// transaction, only the step of a read can put it on hold. In any other step, such a record would stop the agent.
 const maxFromShadowBytes = 64 << 10
 
 // UpdateFromShadow plans an update as if a read had returned the shadow, and returns the fields to write. The write must be
-// conditional on the shadow's revision. It has no fields unless it covers all outdated ones.
+// conditional on the shadow's revision. The result is empty unless every outdated field can be written in this way.
 func UpdateFromShadow(p *FieldPlanner) FieldWrites {
 	p = newPass(p)
 	p.pass.fromShadow = true
@@ -41,7 +44,8 @@ func updateAll(p *FieldPlanner, outdated []crdt.Field) (write FieldWrites) {
 		}
 		write.Set(f, w)
 	}
-	for _, f := range outdated { // last, because a read would count the changes again
+	// The brake comes last. If a field above had failed, the read that follows would count the changes a second time.
+	for _, f := range outdated {
 		if applyIncomingBrake(p, f, write.Get(f).Version.ID) {
 			return FieldWrites{}
 		}
@@ -49,8 +53,8 @@ func updateAll(p *FieldPlanner, outdated []crdt.Field) (write FieldWrites) {
 	return write
 }
 
-// listOutdated returns the received scalar fields whose shadows lack the pact's version. It returns
-// none if one of them cannot be planned without a read.
+// listOutdated returns the received scalar fields whose shadows lack the pact's version. It returns nil if any of those fields
+// cannot be planned without a read.
 func listOutdated(p *FieldPlanner) (outdated []crdt.Field) {
 	size := 0
 	for _, f := range p.Sys.Binding.Fields() {

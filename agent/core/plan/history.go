@@ -11,6 +11,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file reads the change history of a local record, as Jira and ServiceNow keep it. It finds when a field was edited, and
+// what happened to a field around the agent's write. A mark, here, is the ID of the newest history entry at some earlier read. A
+// parameter named locals lists the local fields that one shared field is mapped to.
+
 // MinClockCorrection is the smallest clock offset that changes the time of an entry.
 // Offsets are estimated from Date headers, so a smaller one is noise.
 const MinClockCorrection = 2 * time.Second
@@ -26,15 +30,23 @@ type EditTime struct {
 
 // WriteTrace summarizes the history of one field since the read that preceded a write.
 type WriteTrace struct {
-	Complete bool // the history reaches back to that read
-	Wrote    bool // it includes the agent's write
-	At       time.Time
-	// Overwritten holds the values that the write replaced, if they were changed after the read.
-	Overwritten   model.Tuple
+	// Complete is true if the history reaches back to that read. Otherwise the other fields are not set.
+	Complete bool
+	// Wrote is true if the history includes the agent's write.
+	Wrote bool
+	// At is the time of the write, on the system's clock.
+	At time.Time
+	// Overwritten has the values that the write replaced, if somebody changed them between the read and the write. Otherwise it
+	// is nil.
+	Overwritten model.Tuple
+	// OverwrittenAt is when a user set the overwritten values. Without a user's edit, it is the time of the write.
 	OverwrittenAt EditTime
-	Automated     bool // only automations made those changes
-	EditedBefore  bool // a user edited the field before the write, or there was no write
-	EditedAfter   bool // a user edited the field after the write
+	// Automated is true if only automations set the overwritten values.
+	Automated bool
+	// EditedBefore is true if a user edited the field before the write, or edited it and the history lacks the write.
+	EditedBefore bool
+	// EditedAfter is true if a user edited the field after the write.
+	EditedAfter bool
 }
 
 // HasHistory reports whether the system's history records every change of locals.
@@ -77,7 +89,7 @@ func LastMark(changes []connectors.Change) string {
 	return changes[len(changes)-1].ID
 }
 
-// indexOfMark returns the index of the change whose ID is mark, or -1 if there is none or mark is "".
+// indexOfMark returns the index of the change whose ID is mark, or -1 if no change has that ID or mark is "".
 func indexOfMark(changes []connectors.Change, mark string) int {
 	if mark == "" {
 		return -1
@@ -85,8 +97,8 @@ func indexOfMark(changes []connectors.Change, mark string) int {
 	return slices.IndexFunc(changes, func(c connectors.Change) bool { return c.ID == mark })
 }
 
-// Continues reports whether a record's history has the entry mark and a later one. An entry does not
-// count if it is newer than the record's fields, as in a read that is partly stale.
+// Continues reports whether a record's history has the entry mark, and a later entry too. The later entry does not count if it is
+// newer than the record's fields, as in a read that is partly stale.
 func Continues(rec *connectors.Record, mark string) bool {
 	at := indexOfMark(rec.History, mark)
 	return at >= 0 && slices.ContainsFunc(rec.History[at+1:], func(c connectors.Change) bool {
@@ -94,8 +106,8 @@ func Continues(rec *connectors.Record, mark string) bool {
 	})
 }
 
-// TraceWrite examines the history after the entry mark. before holds the local values at that
-// point.
+// TraceWrite summarizes the changes of locals after the entry mark, which is from the read before the agent's write. before has
+// the local values at that read.
 func TraceWrite(p *FieldPlanner, changes []connectors.Change, mark string, locals []string, before model.Tuple) WriteTrace {
 	start := indexOfMark(changes, mark) + 1
 	t := WriteTrace{Complete: p.HasHistory(locals) && (mark == "" || start > 0)}
@@ -112,7 +124,9 @@ func TraceWrite(p *FieldPlanner, changes []connectors.Change, mark string, local
 		}
 		switch {
 		case h.Actor.Self:
-			if (!t.Wrote || h.At.Equal(t.At)) && !slices.Contains(written, h.Field) { // an automation may change it again
+			if (!t.Wrote || h.At.Equal(t.At)) && !slices.Contains(written, h.Field) {
+				// Only the first change of each local field shows what the write replaced. An automation may change the field
+				// again.
 				observed.Set(h.Field, h.Old)
 				written = append(written, h.Field)
 			}
@@ -126,6 +140,7 @@ func TraceWrite(p *FieldPlanner, changes []connectors.Change, mark string, local
 			t.EditedBefore, last = true, EditTime{At: h.At, Class: crdt.EvidenceHistory}
 		}
 	}
+	// A value that an automation has only reformatted does not count as overwritten.
 	reformatted := automated && !t.EditedBefore && model.EqualNormalized(observed, before, locals)
 	if t.Wrote && before != nil && !reformatted && !model.EqualTuple(observed, before) {
 		t.Overwritten, t.OverwrittenAt, t.Automated = observed, last, automated && !t.EditedBefore
@@ -150,8 +165,9 @@ func InitialValues(changes []connectors.Change, locals []string, observed model.
 // actorName returns the name of an actor for the journal.
 func actorName(a connectors.Actor) string { return cmp.Or(a.Email, a.Name) }
 
-// EstimateEditTime returns the best available estimate of when the observed values of f in r were
-// set.
+// EstimateEditTime returns the best available estimate of when the observed values of f in r were set. It prefers the time in the
+// field's history, and then the record's time of last change. Without either, the result has no time. lastUpdated is the record's
+// time of last change at the previous read, in Unix milliseconds, or 0 if there was no such read.
 func EstimateEditTime(p *FieldPlanner, r *connectors.Record, f crdt.Field, observed model.Tuple, lastUpdated int64) EditTime {
 	if locals := p.Locals(f); p.HasHistory(locals) {
 		last, ok := LastChange(r.History, locals)

@@ -9,6 +9,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file recognizes a reaction, which is a change that an automation makes because of the agent's write, as when a rule
+// reopens a ticket that gets a comment. It also sets apart the agent's notes to users, which are not synced but can cause a
+// reaction too.
+
 // OwnRule is the actor of a change that a rule made during the agent's write, and that the system
 // therefore attributes to the agent's account.
 var OwnRule = connectors.Actor{Person: connectors.Person{Name: "a rule of the system"}, Automation: true}
@@ -16,9 +20,12 @@ var OwnRule = connectors.Actor{Person: connectors.Person{Name: "a rule of the sy
 // userNotes is the collection to which SeparateNotes moves notes. No binding can name it.
 const userNotes connectors.Collection = "$notes"
 
-// FollowsOwnWrite reports whether the last action of any account before History[i] was a
-// write by the agent, at most window earlier. Timestamps can be equal: an entry then counts as later than a
-// field change, and a user's entry as later than the agent's.
+// FollowsOwnWrite reports whether the last action before History[i] was a write by the agent, at most window earlier. An action
+// is the record's creation, a change of a field, or a new entry such as a comment. The actions of automations are skipped, except
+// that a change by [OwnRule] counts as part of the agent's write.
+//
+// Timestamps can be equal. An entry then counts as later than a change of a field, and a user's entry as later than the agent's
+// entry.
 func FollowsOwnWrite(rec *connectors.Record, i int, window time.Duration) bool {
 	if rec.History[i].Actor == OwnRule {
 		return true
@@ -62,11 +69,12 @@ func FollowsOwnWriteOf(rec *connectors.Record, i int, locals []string, window ti
 // Notes returns the notes that SeparateNotes has moved.
 func Notes(rec *connectors.Record) []connectors.Entry { return rec.Children[userNotes] }
 
-// SeparateNotes returns rec with the notes moved out of its comments. rec is not changed. Notes are
-// the comments that package agent/driver/notes writes for a ticket's users, and their commands. The core neither
-// syncs them nor mistakes them for its own copies; they count only as writes that can trigger a rule.
+// SeparateNotes returns rec with the notes moved out of its comments. rec is not changed. Notes are the comments that package
+// agent/driver/notes writes for a ticket's users, and the commands that those users write, such as /escalate. The core neither
+// syncs notes nor mistakes them for its own copies. They count only as writes that can trigger a rule.
 //
-// The text below an /escalate for one of addressees stays as an ordinary comment, because it was written for them.
+// addressees has the words after /escalate that mean this system. The text below such a command stays as an ordinary comment,
+// because it was written for the other side.
 func SeparateNotes(rec *connectors.Record, addressees []string) *connectors.Record {
 	isNote := func(c connectors.Entry) bool { return notemark.Of(&c) != "" || notemark.IsCommand(&c) }
 	all := rec.Comments()

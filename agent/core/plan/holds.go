@@ -10,11 +10,16 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file opens and closes the holds of single fields, and applies the brakes on edits. An outgoing hold keeps a local edit
+// from being sent, and from being overwritten. An incoming hold keeps a version of the pact from being written to the system.
+
+// blocksVersion reports whether the hold h keeps the version op from being written.
 func blocksVersion(p *FieldPlanner, h *model.Hold, op crdt.OpID) bool {
 	return h.Blocks(op, isFieldSkipped(p, h.Field))
 }
 
-// holdLocalEdit opens the hold of a local edit. It also blocks incoming writes to the field.
+// holdLocalEdit opens the hold of a local edit. The hold also blocks incoming writes to the field. If quiet is true, it alerts
+// nobody.
 func holdLocalEdit(p *FieldPlanner, f crdt.Field, code, message string, quiet bool) {
 	holdProblem(p, f, &model.Problem{Code: code, Message: message, Keep: quiet})
 }
@@ -29,8 +34,8 @@ func holdProblem(p *FieldPlanner, f crdt.Field, problem *model.Problem) {
 	})
 }
 
-// holdUnmappableEdit is holdProblem, but the hold of an unresolved reference alerts if it leaves the sites with
-// different references.
+// holdUnmappableEdit is like holdProblem, except for a reference whose target is not shared. That hold may be quiet, but it
+// alerts if it blocks a newer value from another side, or if the other sides still have the previous reference.
 func holdUnmappableEdit(p *FieldPlanner, f crdt.Field, problem *model.Problem) {
 	if problem.Code != model.CodeRefUnresolved || problem.Transient || !p.Sys.Binding.Receives(f) {
 		holdProblem(p, f, problem)
@@ -61,7 +66,7 @@ func holdNotWriter(p *FieldPlanner, f crdt.Field) {
 	holdLocalEdit(p, f, pact.ReasonWriter, "the sync does not let your side write the field", false)
 }
 
-// holdOversizeSets holds each set that is too large, and closes the hold of one that no longer is.
+// holdOversizeSets holds each set that is too large, and closes that hold for each set that is small enough again.
 func holdOversizeSets(p *FieldPlanner) {
 	for _, set := range describeSets(p.Sys.Binding) {
 		if h, _ := fieldHold(p, set.Name); set.TooLarge {
@@ -89,8 +94,8 @@ func closeHoldIfReverted(p *FieldPlanner, f crdt.Field) {
 	closeFieldHold(p, f)
 }
 
-// closeIncomingHold closes a field's incoming hold and drops its brake pass, once the remote
-// version is applied. The hold of an overwritten reference stays for the operator.
+// closeIncomingHold closes a field's incoming hold once the remote version is applied, and drops the approval that let the
+// version pass a brake. The hold of an overwritten reference stays for the operator.
 func closeIncomingHold(p *FieldPlanner, f crdt.Field) {
 	p.DropApproval(p.Shadow.ID, f)
 	if h, held := fieldHold(p, f); held && !h.Outgoing && h.Code != model.CodeRefOverwritten {
@@ -101,7 +106,8 @@ func closeIncomingHold(p *FieldPlanner, f crdt.Field) {
 // awaitsKey reports whether a problem, which may be nil, ends when an encryption key arrives.
 func awaitsKey(p *model.Problem) bool { return p != nil && p.Code == model.CodeKeyMissing }
 
-// isOutsideMassEdit reports whether a guard is stopping a mass edit, and the read has no new edit of any of its fields.
+// isOutsideMassEdit reports whether a table's guard is stopping a mass edit, such as an UPDATE without a WHERE clause, and this
+// row has no new edit in any column of the mass edit. The row's other new edits then pass the brake.
 func isOutsideMassEdit(p *FieldPlanner) bool {
 	return len(p.MassEdited) > 0 && !slices.ContainsFunc(p.MassEdited, func(name string) bool {
 		f := crdt.Field(name)

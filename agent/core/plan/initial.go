@@ -10,6 +10,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file has the initial sync of a field. The field has no shadow, so nothing shows which side has changed it. That happens
+// when two existing records are linked, when a field is newly mapped, and after the store was lost. [InitialScalar],
+// [InitialElement] and [InitialCounter] decide which side's value is kept. Their Policy is the binding's setting on_initial_sync.
+
 const codeInitialMismatch = "initial_sync.mismatch"
 
 func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value) {
@@ -18,7 +22,8 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 	if recoverField(p, f, observed, val, want, when) || syncNewColumn(p, f, observed, val, want) {
 		return
 	}
-	if isStatus(p, f) { // a status that nobody has changed is as old as its record, whatever notes that has got since
+	if isStatus(p, f) {
+		// A status that nobody has changed is as old as its record, even if the record has got notes since.
 		when = EstimateEditTime(p, p.Rec, f, observed, 0)
 	}
 	facts := InitialScalar{
@@ -27,7 +32,8 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 		Rebuilt: p.IsRebuilding(), Unpublished: mayBeUnpublishedEdit(p, f, val, when),
 		LocalUnsubscribed: prevails(p, f, observed), PactUnsubscribed: pactPrevails(p, want),
 	}
-	if p.FormerLink.Copy && facts.Pact == PactUnwritten && facts.ByAgent && !facts.NumberOrURL { // as after its create, a default is no edit
+	if p.FormerLink.Copy && facts.Pact == PactUnwritten && facts.ByAgent && !facts.NumberOrURL {
+		// The agent created this copy in an earlier sync. As right after a create, the system's default is no edit.
 		setFirstValue(p, f, observed, shadow.UnsharedDefault)
 		return
 	}
@@ -50,8 +56,9 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 	closeHoldIfReverted(p, f)
 }
 
-// wasSentBefore reports whether an earlier sync has sent the edit of an adopted record's enum. The other side's older value then stands
-// for this one too, as a desk's "open" does for "in progress". An imported link has no time of creation.
+// wasSentBefore reports whether f is an enum whose edit at the time when was already sent by an earlier sync that had linked the
+// record. The other side's older value then stands for the local value too, as a desk's "open" does for "in progress". The result
+// is false for an imported link, which has no time of creation.
 func wasSentBefore(p *FieldPlanner, f crdt.Field, when EditTime) bool {
 	former := &p.FormerLink
 	return p.PactField(f).Type == pact.TypeEnum && former.State == shadow.FormerSynced && former.Created != 0 && model.Millis(when.At.Add(-p.ClockAhead)) < former.EndedMillis
@@ -61,7 +68,8 @@ func holdMismatch(p *FieldPlanner, f crdt.Field) {
 	holdLocalEdit(p, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip to use the shared value", false)
 }
 
-// replaceShared emits a local value over the version in r, which its user has never seen, and keeps that for restoring.
+// replaceShared emits a local value over the version in r, which the local user has never seen. It keeps the replaced value, so
+// that an operator can restore it.
 func replaceShared(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
 	if replaced, ok := r.readable(); ok && !p.IsRebuilding() && !p.Sys.Binding.UsesNumberOrURL(f) {
 		keepReplaced(p, f, replaced)
@@ -80,7 +88,8 @@ func (element) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, 
 		set := b.elements[f].set
 		bothFilled, synced = set.present && len(set.items) > 0, set.synced
 	}
-	if !bothFilled { // a mismatch stays held if a set has become empty since, as by this agent's write
+	if !bothFilled {
+		// A mismatch that is already held stays held, even if a set has since become empty, for example by this agent's write.
 		h, _ := fieldHold(p, f)
 		bothFilled = h.Code == codeInitialMismatch
 	}
@@ -119,8 +128,8 @@ func pactValueOf(r *Register) PactValue {
 	return PactSet
 }
 
-// initialReason returns why the local value of a field without a shadow is not shared. After a lost
-// store, it is usually an older version.
+// initialReason returns why the local value of a field without a shadow is not shared. After a lost store, a value that the agent
+// has written is usually just an older version, and has no reason.
 func initialReason(p *FieldPlanner, f crdt.Field) shadow.Unshared {
 	switch {
 	case !p.IsRebuilding():
@@ -165,7 +174,7 @@ const (
 	InitialNothing     InitialAction = "nothing"      // neither side has a value
 	InitialUsePact     InitialAction = "use pact"     // the pact's value is written
 	InitialUseLocal    InitialAction = "use local"    // emit the local value on top of the pact's version
-	InitialEmitUnbased InitialAction = "emit unbased" // emit it without a base; the hub's merge decides
+	InitialEmitUnbased InitialAction = "emit unbased" // emit the local value without a base; the hub's merge decides
 	InitialRemove      InitialAction = "remove"       // emit the removal of a local set element
 	InitialHold        InitialAction = "hold"         // an operator decides
 )
@@ -183,17 +192,27 @@ const (
 
 // InitialScalar describes a scalar without a shadow whose local value differs from the pact's.
 type InitialScalar struct {
-	Policy      model.InitialSyncPolicy
-	Pact        PactValue
-	Local       bool // the local value is not null
-	Newer       bool // it was set after the pact's version
-	ByAgent     bool // the agent's account set it
-	NumberOrURL bool // it is the record's number or URL, which only this system has
+	Policy model.InitialSyncPolicy
+	// Pact is the state of the field's register.
+	Pact PactValue
+	// Local is true if the local value is not null.
+	Local bool
+	// Newer is true if the local value was set after the pact's version.
+	Newer bool
+	// ByAgent is true if the agent's account set the local value.
+	ByAgent bool
+	// NumberOrURL is true if the local value is the record's number or URL, which only this system has.
+	NumberOrURL bool
 
-	Rebuilt     bool // the shadow was lost with the store
-	Unpublished bool // the value may be an edit that the lost store did not publish
+	// Rebuilt is true if the shadow was lost with the store.
+	Rebuilt bool
+	// Unpublished is true if the local value may be a user's edit that was not sent before the store was lost.
+	Unpublished bool
 
-	LocalUnsubscribed, PactUnsubscribed bool // the field is a consent with that value
+	// LocalUnsubscribed is true if the field is a consent, and the local value is an unsubscribe.
+	LocalUnsubscribed bool
+	// PactUnsubscribed is true if the field is a consent, and the pact's value is an unsubscribe.
+	PactUnsubscribed bool
 }
 
 // Decide returns which side's value is kept.
@@ -223,13 +242,19 @@ func (s InitialScalar) Decide() InitialAction {
 
 // InitialElement describes a set element without a shadow on which the two sides differ.
 type InitialElement struct {
-	Policy     model.InitialSyncPolicy
-	Local      bool // the local set has the element
-	Registered bool // the pact has a register for it, which may record its removal
-	Newer      bool // the history shows that a user added or removed it after that register
-	BothFilled bool // neither side's set is empty
-	SetSynced  bool // the set was synced before the element appeared
-	Rebuilt    bool // the shadow was lost with the store
+	Policy model.InitialSyncPolicy
+	// Local is true if the local set has the element.
+	Local bool
+	// Registered is true if the pact has a register for the element. The register may record the element's removal.
+	Registered bool
+	// Newer is true if the history shows that a user added or removed the element after that register's version.
+	Newer bool
+	// BothFilled is true if neither side's set is empty.
+	BothFilled bool
+	// SetSynced is true if the set was synced before the element appeared.
+	SetSynced bool
+	// Rebuilt is true if the shadow was lost with the store.
+	Rebuilt bool
 }
 
 // Decide returns which side's state is kept. The result is the union of both sets, unless the
@@ -252,17 +277,22 @@ func (e InitialElement) Decide() InitialAction {
 	return localIf(!e.Registered || e.Newer && policy != model.InitialSyncPact)
 }
 
-// InitialCounter describes a local number whose included deltas are unknown.
+// InitialCounter describes a counter for which it is unknown which deltas the local number includes.
 type InitialCounter struct {
-	Policy   model.InitialSyncPolicy
-	Sends    bool // the binding sends the field
-	HasSum   bool // the pact has a value
-	Equal    bool // the local number equals the pact's sum
-	Released bool // an operator has confirmed the local number
+	Policy model.InitialSyncPolicy
+	// Sends is true if the binding sends the field.
+	Sends bool
+	// HasSum is true if the pact has a value for the counter.
+	HasSum bool
+	// Equal is true if the local number equals the pact's sum.
+	Equal bool
+	// Released is true if an operator has confirmed the local number.
+	Released bool
 
-	Stale bool // the store was lost or restored from a backup, and the record has changed
-	// Unaccounted means that a stale store cannot rule out two deltas that cancel out: one that was
-	// never emitted and one that was never written.
+	// Stale is true if the store was lost or restored from a backup, and the record may have changed since.
+	Stale bool
+	// Unaccounted is true if the store is stale, and equal numbers may hide two deltas. For example, a local sale was never
+	// emitted, and another site's sale was never written, so both numbers are lower by one.
 	Unaccounted bool
 }
 
@@ -284,6 +314,7 @@ func (c InitialCounter) Decide() InitialAction {
 	return InitialHold
 }
 
+// localIf returns InitialUseLocal if the local value wins, and otherwise InitialUsePact.
 func localIf(wins bool) InitialAction {
 	if wins {
 		return InitialUseLocal

@@ -17,7 +17,7 @@ const (
 	IntentInFlight  IntentState = 1 // the driver has returned no result; the write may have happened
 	IntentDone      IntentState = 2 // the write succeeded, but the record was not read back yet
 	IntentInDoubt   IntentState = 3 // the result is ambiguous
-	IntentLookingUp IntentState = 4 // ambiguous, with a lookup in flight
+	IntentLookingUp IntentState = 4 // the result is ambiguous, and a lookup is in flight
 )
 
 // Reply is what the response to an ambiguous write suggests.
@@ -26,7 +26,7 @@ type Reply uint64
 // Values of Reply.
 const (
 	ReplyUnknown Reply = 0
-	ReplyBounced Reply = 1 // see model.Fault.Bounced; the write is repeated after a short wait
+	ReplyBounced Reply = 1 // the system was down and turned the write away; it is repeated after a short wait
 	ReplyFailed  Reply = 2 // the system reported an internal error, which the content may have caused
 )
 
@@ -42,41 +42,51 @@ func ReplyOf(fault *model.Fault) Reply {
 	return ReplyUnknown
 }
 
-// Intent is a write that is not confirmed yet. It is stored before the write starts. A record has
-// at most one per system.
+// Intent is a write that is not confirmed yet. It is stored before the write starts. A record has at most one intent per system.
 type Intent struct {
-	ID     model.IntentID
-	Kind   connectors.WriteKind
-	State  IntentState
+	ID    model.IntentID
+	Kind  connectors.WriteKind
+	State IntentState
+	// Record is the shared record that is written.
 	Record crdt.RecordID
-	Child  crdt.RecordID // set for a write of an entry
-	Key    connectors.Key
-	// Revision and Mark are from the read before the write. Mark is the ID of the newest history
-	// entry, or the key of the newest entry in the collection being written.
-	Revision, Mark string
+	// Child is the shared comment, worklog or file, for a write of an entry.
+	Child crdt.RecordID
+	// Key is the local key of the record.
+	Key connectors.Key
+	// Revision is the record's revision at the read before the write.
+	Revision string
+	// Mark is the ID of the newest history entry at that read. For a write of an entry, it is the key of the newest entry in the
+	// collection.
+	Mark string
 	// CalledMillis is when the write or its last lookup started.
 	CalledMillis int64
 	// SinceMillis is when the write became ambiguous, or began to wait for its read-back.
 	SinceMillis int64
 	// Attempts counts the earlier attempts that failed temporarily.
 	Attempts uint64
-	Receipt  connectors.Receipt
-	Reply    Reply
-	// MayExist marks a create that was not sent, because the store may have lost the intent of an
-	// earlier one that took effect. The record is looked up first, and goes through initial sync if
-	// it is found.
+	// Receipt is what the system returned for a successful write.
+	Receipt connectors.Receipt
+	// Reply classifies the system's response to an ambiguous write.
+	Reply Reply
+	// MayExist marks a create that was not sent, because the store may have lost the intent of an earlier create that took
+	// effect. The record is looked up first, and goes through initial sync if it is found.
 	MayExist bool
-	// Correlation is set for an update that may be repeated; see intents.StartDeltas.
+	// Correlation is set for an update that may be repeated, because the system recognizes the repetition by this key; see
+	// intents.StartDeltas.
 	Correlation string
-	Fields      shadow.SortedMap[crdt.Field, FieldWrite]
-	// For a write of an entry: the collection, the input, a digest of the pact's content that the
-	// input represents, and the version that caused the write.
-	Collection    connectors.Collection
-	Entry         connectors.EntryInput
+	// Fields has the fields that a create or an update sets.
+	Fields shadow.SortedMap[crdt.Field, FieldWrite]
+	// Collection is the collection of the entry. It and the fields below are set only for a write of an entry.
+	Collection connectors.Collection
+	// Entry is the content that is sent to the system.
+	Entry connectors.EntryInput
+	// ContentDigest is a digest of the pact's content that Entry represents.
 	ContentDigest string
-	EntryVersion  crdt.OpID
-	// Files has the attachments that are added together with a comment, and FilesMark is like Mark for them.
-	Files     []AddedFile
+	// EntryVersion is the version that caused the write. [Intent.UnsubscribesUnlinked] describes its one other use.
+	EntryVersion crdt.OpID
+	// Files has the attachments that are added together with a comment.
+	Files []AddedFile
+	// FilesMark is like Mark for the collection of attachments.
 	FilesMark string
 }
 
@@ -89,8 +99,9 @@ type AddedFile struct {
 	ContentDigest string
 }
 
-// Adds returns an intent for each entry that in, which may be nil, adds to a collection. That is in itself, or one
-// for each of its Files. The latter describe a part of the write, and must not be stored.
+// Adds returns an intent for each entry that the write in, which may be nil, adds to a collection. That is usually in itself. For
+// the attachments of a comment, Adds makes an intent for each element of in.Files. Such an intent describes only a part of the
+// write, and must not be stored.
 func (in *Intent) Adds(collection connectors.Collection) (adds []*Intent) {
 	switch {
 	case in == nil || in.Kind != connectors.WriteAddEntry:
@@ -117,9 +128,12 @@ func (in *Intent) WritesEntry(child crdt.RecordID) bool {
 
 // FieldWrite is one field of a write.
 type FieldWrite struct {
-	Before  model.Tuple // local values when the write was planned; nil for a create
-	Writes  model.Tuple
-	Version shadow.Version // the version being written
+	// Before has the local values at the time when the write was planned. It is nil for a create.
+	Before model.Tuple
+	// Writes has the local values that are written.
+	Writes model.Tuple
+	// Version is the version that the written values represent.
+	Version shadow.Version
 }
 
 // Ambiguous reports whether in was sent and has no known result.
@@ -141,7 +155,7 @@ func (in *Intent) Updates(f crdt.Field) bool {
 	return in != nil && in.Kind == connectors.WriteUpdate && in.Fields.Has(f)
 }
 
-// AppliesDelete reports whether a write carries out the delete policy.
+// AppliesDelete reports whether a write carries out the binding's on_delete, for a record that was deleted in another system.
 func (in *Intent) AppliesDelete() bool {
 	return in.Fields.Has(crdt.FieldLifecycle)
 }
@@ -165,6 +179,6 @@ func (in *Intent) AwaitsDriver() bool {
 // Ref returns the name of in for effects.
 func (in *Intent) Ref() model.IntentRef { return model.IntentRef{ID: in.ID, Record: in.Record} }
 
-// IsRepetition reports whether the write in flight was started by Repeat. Its failure does not
-// show that the first attempt had no effect.
+// IsRepetition reports whether the write in flight repeats an ambiguous write; see [RepeatWrite]. A failure of the repetition
+// does not show that the first attempt had no effect.
 func (in *Intent) IsRepetition() bool { return in.Correlation != "" && in.SinceMillis != 0 }

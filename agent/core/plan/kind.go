@@ -13,7 +13,7 @@ type Kind interface {
 	// Versioned reports whether a local value represents one version of one register. That is false
 	// for a counter, whose value is a sum.
 	Versioned() bool
-	// rank returns how v fares against a concurrent value.
+	// rank returns how v fares against a concurrent value; see [Rank].
 	rank(v value.Value) Rank
 
 	// capture compares f with its shadow, and emits an op if a user edited it.
@@ -29,8 +29,8 @@ type Kind interface {
 
 	// share emits f when its local record is first shared.
 	share(p *FieldPlanner, f crdt.Field, observed model.Tuple)
-	// create returns the part of a create that writes f. It has no local values if the create leaves f out, and then may hold f.
-	// wait is true if the record cannot be created without f.
+	// create returns the part of a create that writes f. The result has no local values if the create leaves f out; create may
+	// then also open a hold for f. wait is true if the record cannot be created without f.
 	create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool)
 	// initialSync captures f, whose local value is val, when it has no usable shadow.
 	initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value)
@@ -76,14 +76,14 @@ func kindOfType(t pact.FieldType) Kind {
 func (scalar) Versioned() bool  { return true }
 func (counter) Versioned() bool { return false }
 
-// Rank is how a value fares against a concurrent one. A kind gives RankByTime to all of its values, or to none.
+// Rank is how a value fares against a concurrent value. A kind gives RankByTime to all of its values, or to none.
 type Rank int
 
 // Ranks of a value.
 const (
 	RankByTime   Rank = iota // the newer edit wins
-	RankPrevails             // it wins over every edit that has not seen it, as an unsubscribe does
-	RankYields               // it loses to a concurrent value that prevails; only a user can choose it
+	RankPrevails             // the value wins over every edit that has not seen it, as an unsubscribe does
+	RankYields               // the value loses to a concurrent value that prevails; only a user can choose it
 )
 
 func (scalar) rank(value.Value) Rank  { return RankByTime }
@@ -98,12 +98,12 @@ func RankOf(p *pact.Pact, key crdt.Key, v value.Value) Rank {
 	return kindOfType(field.Type).rank(v)
 }
 
-// isRanked reports whether the values of f have other ranks than RankByTime.
+// isRanked reports whether the values of f have other ranks than RankByTime. That is so only for a consent.
 func isRanked(p *FieldPlanner, f crdt.Field) bool {
 	return KindOf(p.Pact, f).rank(value.Null()) != RankByTime
 }
 
-// prevails reports whether local values of f convert to a value that prevails.
+// prevails reports whether local values of f convert to a value that prevails, which is an unsubscribe.
 func prevails(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	if !isRanked(p, f) {
 		return false
@@ -112,7 +112,7 @@ func prevails(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	return problem == nil && KindOf(p.Pact, f).rank(val) == RankPrevails
 }
 
-// pactPrevails reports whether the version in r has a value that prevails.
+// pactPrevails reports whether the version in r has a value that prevails, which is an unsubscribe.
 func pactPrevails(p *FieldPlanner, r *Register) bool {
 	val, ok := r.readable()
 	return ok && RankOf(p.Pact, r.Op.Key, val) == RankPrevails
