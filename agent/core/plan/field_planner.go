@@ -95,12 +95,13 @@ func notifyField(p *FieldPlanner, kind effect.NoticeKind, f crdt.Field) {
 	p.Notify(effect.Notice{Kind: kind, Record: p.Shadow.ID, Field: f})
 }
 
-// sharedRegisters returns the registers from which the record takes its values. For a follower, they are another record's.
+// sharedRegisters returns the registers from which the record takes its values. A follower is a ticket that only receives the
+// status and the comments of another shared record. For a follower, the result has the registers of that other record.
 func sharedRegisters(p *FieldPlanner) *Registers {
 	return p.Registers(p.KeyOf(p.Shadow.Shared(), ""))
 }
 
-// ownRegisters returns the registers under the record's own ID. For a follower, they are not the shared ones.
+// ownRegisters returns the registers under the record's own ID. They differ from sharedRegisters only for a follower.
 func ownRegisters(p *FieldPlanner) *Registers { return p.Registers(p.KeyOf(p.Shadow.ID, "")) }
 
 // pendingOps returns the record's ops in the outbox, oldest first.
@@ -109,10 +110,12 @@ func pendingOps(p *FieldPlanner) []*outbox.Entry { return ownRegisters(p).Pendin
 // noRegister stands for an unwritten register. It is never modified.
 var noRegister = new(Register)
 
+// openedRegister returns r with its decrypted and validated value.
 func openedRegister(p *FieldPlanner, r crdt.Register) *Register {
 	return OpenRegister(p.Keys(), p.Pact, r)
 }
 
+// counterParts returns the baseline and the shares of the counter f.
 func counterParts(p *FieldPlanner, f crdt.Field) []*Register {
 	return ownRegisters(p).Counter(p.Keys(), p.Pact, f)
 }
@@ -130,7 +133,7 @@ func desiredRegister(p *FieldPlanner, f crdt.Field) *Register {
 	return p.pass.desired.open(p.Keys(), p.Pact)
 }
 
-// isOutdated reports whether the shadow of f has another version than the pact.
+// isOutdated reports whether the shadow of f has another version than the pact. A field in pass.suspects is always outdated.
 func isOutdated(p *FieldPlanner, f crdt.Field) bool {
 	return !sharedRegisters(p).isNewest(f, &p.Shadow.Field(f).Version.ID) || slices.Contains(p.pass.suspects, f)
 }
@@ -147,7 +150,8 @@ func conflictsOf(p *FieldPlanner, f crdt.Field) (all []Conflict) {
 	return all
 }
 
-// findOp returns an op of f if that is current, pending, or the loser of an open conflict.
+// findOp returns the op of f with the given ID. It finds the op if that is the received version, is in the outbox, or has lost an
+// open conflict. Otherwise it returns noRegister.
 func findOp(p *FieldPlanner, f crdt.Field, id crdt.OpID) *Register {
 	if r := ownRegisters(p).Delivered(f); r.Op.ID() == id {
 		return openedRegister(p, r)
@@ -163,7 +167,8 @@ func findOp(p *FieldPlanner, f crdt.Field, id crdt.OpID) *Register {
 	return noRegister
 }
 
-// copiedAt returns the stamp of the shared entry of which the agent has added the local entry e as a copy.
+// copiedAt reports whether the agent has added the local entry e as the copy of a shared entry, such as a partner's comment. If
+// so, it also returns the stamp of the shared entry's lifecycle.
 func copiedAt(p *FieldPlanner, rule model.CollectionRule, e *connectors.Entry) (_ crdt.Stamp, copied bool) {
 	child, copied := p.CorrelatedID(p.Pact, e.Correlation)
 	if link, linked := p.EntryLinks.At(rule.Collection(), e.Key); linked {
@@ -180,22 +185,25 @@ func covers(p *FieldPlanner, base crdt.Base, r *Register) bool {
 	return !r.IsZero() && base.HasSeen(&r.Register, p.Feed.Lineage)
 }
 
+// setShadow replaces the shadow of f. It ignores sh.Past, and maintains the past values of a row's field by itself.
 func setShadow(p *FieldPlanner, f crdt.Field, sh shadow.Field) {
 	stored := editField(p, f)
 	sh.Past = pastAfterChange(p, f, stored, sh.Observed)
 	*stored = sh
 }
 
-// editField returns the shadow of f for a change. It is valid until another field is added.
+// editField returns the shadow of f for a change. The pointer is valid until another field is added to the shadow.
 func editField(p *FieldPlanner, f crdt.Field) *shadow.Field {
 	fields := &p.EditShadow().Fields
-	if fields.Len() == 0 { // a new shadow gets all fields
+	if fields.Len() == 0 {
+		// A new shadow is about to get all fields.
 		fields.Grow(len(p.Sys.Binding.Fields()))
 	}
 	return fields.Edit(f)
 }
 
-// setSynced records that the observed local values represent version.
+// setSynced records that the observed local values represent version. It ends any debounce or revert of f. A new version also
+// ends the field's path of transitions, and resets its person state.
 func setSynced(p *FieldPlanner, f crdt.Field, observed model.Tuple, version shadow.Version) {
 	sh := editField(p, f)
 	if version.ID != sh.Version.ID {
@@ -209,8 +217,8 @@ func setSynced(p *FieldPlanner, f crdt.Field, observed model.Tuple, version shad
 	sh.Observed, sh.Version = values, version
 }
 
-// setUnshared is setSynced for local values that are not sent. If the agent overwrites them, it keeps them for a
-// restore.
+// setUnshared is setSynced for local values that are not sent, for the reason why. If the agent later overwrites these values, it
+// keeps them so that an operator can restore them.
 func setUnshared(p *FieldPlanner, f crdt.Field, observed model.Tuple, version shadow.Version, why shadow.Unshared) {
 	setSynced(p, f, observed, version)
 	editField(p, f).Unshared = why

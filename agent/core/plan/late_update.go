@@ -9,12 +9,15 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// An update is idempotent, so an ambiguous one is retried at once. If the first attempt takes
-// effect later, this late update can overwrite a newer value. The shadow then gets the old version
-// back, and Update writes the current one again.
+// This file handles an update that timed out, and then takes effect after all. It starts at [DetectLateUpdates].
+//
+// An update is idempotent, so the agent retries an ambiguous update at once. It keeps the first attempt as an unconfirmed update.
+// If the first attempt takes effect later, this late update can overwrite a newer value. For example, the write of the priority
+// High times out, the agent later writes Low, and then the system stores High. The shadow then gets the old version back, and
+// Update writes the current version again.
 
-// writerOf returns the update among writes that sets f to observed, or nil. An exact match is
-// preferred, and then the first one. Elements of writes may be nil.
+// writerOf returns the update among writes that sets f to the values observed, or nil. It prefers an exact match. Otherwise it
+// returns the first update whose values differ only by the system's normalization. Elements of writes may be nil.
 func writerOf(p *FieldPlanner, f crdt.Field, observed model.Tuple, writes ...*Intent) (match *Intent) {
 	for _, in := range writes {
 		if !in.Updates(f) {
@@ -36,8 +39,8 @@ func unconfirmedUpdate(p *FieldPlanner, f crdt.Field) *Intent {
 	return lists.Find(p.Unconfirmed(), func(in *Intent) bool { return in.Updates(f) })
 }
 
-// newChanges returns the history since the record was last captured. ok is false if the
-// history does not have all changes of locals in that time.
+// newChanges returns the history since the record was last captured. ok is false if the history may lack a change of the local
+// fields locals in that time.
 func newChanges(p *FieldPlanner, locals []string) (changes []connectors.Change, ok bool) {
 	return changesAfter(p, p.Shadow.HistoryID, locals)
 }
@@ -49,8 +52,8 @@ func changesAfter(p *FieldPlanner, mark string, locals []string) (changes []conn
 	return p.Rec.History[at+1:], p.HasHistory(locals) && (at >= 0 || mark == "")
 }
 
-// saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
-// visible. except lists fields that count as not visible in any case.
+// saveUnconfirmedUpdate stores the ambiguous update in as an unconfirmed update. It leaves out the fields for which the read
+// shows that the update has taken effect. The fields in except are stored in any case.
 func saveUnconfirmedUpdate(p *FieldPlanner, in *Intent, except []crdt.Field) {
 	late := *in
 	late.Fields = in.Fields.Clone()
@@ -72,15 +75,21 @@ func saveUnconfirmedUpdate(p *FieldPlanner, in *Intent, except []crdt.Field) {
 
 // LateUpdates is the result of [DetectLateUpdates].
 type LateUpdates struct {
-	Overwritten []crdt.Field // the fields of the open write that a late update has set, and that are not to be confirmed
-	Replaced    []crdt.Field // as for Confirm
+	// Overwritten lists the fields of the open write that a late update has set. The caller must not confirm these fields.
+	Overwritten []crdt.Field
+	// Replaced lists the fields for which a rule of the system has stored another value than the agent wrote; see [Confirm].
+	Replaced []crdt.Field
 }
 
-// DetectLateUpdates looks for the effects of unconfirmed updates. in is the record's open write, or nil.
-// It precedes [Confirm] for that write.
+// DetectLateUpdates looks in a read for the effects of unconfirmed updates. in is the record's open write, or nil. If the open
+// write is an ambiguous update, its fields that show no effect yet are stored as a further unconfirmed update.
+//
+// Call DetectLateUpdates before [Confirm].
 func DetectLateUpdates(p *FieldPlanner, in *Intent) (found LateUpdates) {
 	updates := in != nil && in.Kind == connectors.WriteUpdate && !in.AppliesDelete()
-	if in != nil && in.AwaitsDriver() || len(p.Unconfirmed()) == 0 && !(updates && in.Ambiguous()) {
+	awaitsDriver := in != nil && in.AwaitsDriver()
+	isAmbiguousUpdate := updates && in.Ambiguous()
+	if awaitsDriver || len(p.Unconfirmed()) == 0 && !isAmbiguousUpdate {
 		return found
 	}
 	p = newPass(p)
@@ -103,8 +112,9 @@ func DetectLateUpdates(p *FieldPlanner, in *Intent) (found LateUpdates) {
 	return found
 }
 
-// ownWrites splits the changes of locals after each run of changes by the agent's account,
-// and drops what follows the last run.
+// ownWrites splits a history into runs, each of which ends with a change of locals by the agent's account. Consecutive changes by
+// the agent's account belong to one run, and a user's change of locals starts the next run. For example, the changes "user,
+// agent, agent, user, agent, user" give two runs. The changes after the last run are dropped.
 func ownWrites(changes []connectors.Change, locals []string) (runs [][]connectors.Change) {
 	start, end := 0, 0
 	for i, c := range changes {
@@ -122,7 +132,7 @@ func ownWrites(changes []connectors.Change, locals []string) (runs [][]connector
 	return runs
 }
 
-// afterChanges returns before with the new values of changes.
+// afterChanges returns a copy of the local values before, with changes applied to it.
 func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
 	out := slices.Clone(before)
 	for _, c := range changes {
@@ -133,8 +143,9 @@ func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
 	return out
 }
 
-// captureLateByHistory reports whether the history has a change of f by the agent's account that
-// the open write does not explain. If so, it captures the edits that were overwritten.
+// captureLateByHistory reports whether the history has a change of f by the agent's account that the open write in does not
+// explain. Such a change is a late update. The function then captures the users' edits that were overwritten, gives the shadow
+// the written values, and removes f from the unconfirmed update.
 func captureLateByHistory(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 	locals, observed := p.Locals(f), p.Shadow.Field(f).Observed.Tuple()
 	changes, _ := newChanges(p, locals)
@@ -153,7 +164,8 @@ func captureLateByHistory(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 		trace := TraceWrite(p, run, "", locals, observed)
 		captureOverwritten(p, f, trace)
 		observed = afterChanges(observed, run)
-		var w FieldWrite // without a version, Update writes the register again
+		// If no write matches the run, w has no version, and Update writes the pact's value again.
+		var w FieldWrite
 		if writer := writerOf(p, f, observed, writes...); writer != nil {
 			w = writer.Fields.Get(f)
 			if writer != in {
@@ -166,8 +178,8 @@ func captureLateByHistory(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 	return true
 }
 
-// captureLateByValue reports whether f has the value of an unconfirmed update instead of the one
-// that the open write sets. Capture then decides the field.
+// captureLateByValue takes the place of captureLateByHistory for a field without a complete history. It reports whether f has the
+// value of an unconfirmed update instead of the value that the open write in sets. Capture then decides what that value means.
 func captureLateByValue(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 	observed, complete := p.Observed(f)
 	if !complete || !in.Updates(f) {
@@ -184,11 +196,12 @@ func captureLateByValue(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 	return true
 }
 
-// lateWriterOf returns the unconfirmed update that has the observed value of a changed field, or
-// nil. If the field has a history, captureLateByHistory has already decided.
+// lateWriterOf returns the unconfirmed update that would set the changed field f to observed, or nil. It returns nil for a field
+// with a complete history, because captureLateByHistory has already handled that field.
 func lateWriterOf(p *FieldPlanner, f crdt.Field, observed model.Tuple) *Intent {
 	if _, ok := newChanges(p, p.Locals(f)); ok || p.Shadow.Field(f).Observed == "" {
-		return nil // Observed is empty after the hold was released
+		// The shadow's Observed is empty after the hold of holdLateValue was released.
+		return nil
 	}
 	return writerOf(p, f, observed, p.Unconfirmed()...)
 }
@@ -203,7 +216,8 @@ func holdLateValue(p *FieldPlanner, f crdt.Field, late *Intent) {
 		"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not sent", false)
 }
 
-// removeLateField removes a field that took effect from an unconfirmed update.
+// removeLateField reports that the unconfirmed update late has taken effect for f, and removes f from the update. An update
+// without further fields is deleted.
 func removeLateField(p *FieldPlanner, late *Intent, f crdt.Field) {
 	ReportLateWrite(p.Planner, p.Shadow.ID, f, "a write that had timed out took effect")
 	next := *late

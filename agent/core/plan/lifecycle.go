@@ -10,14 +10,20 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// This file handles the fields of a record that is shared, created, revived or deleted. A deleted
-// record is revived when a new local record has its natural key.
+// This file handles the fields of a record at the turning points of its life:
+//
+//   - [Share] sends the fields of a new local record.
+//   - [EmitRevived] sends the fields of a revived record. A deleted record is revived when a new local record has its natural
+//     key, as when a contact is entered again.
+//   - [Create] chooses the fields of a new copy, and confirmUnsetFields handles the values that the system then fills in.
+//   - [SeenVersions] says which versions a user had seen when deleting a record.
 
 // Share emits the fields of a local record that the pact does not have yet.
 func Share(p *FieldPlanner) {
 	p = newPass(p)
 	b, unsent := p.Sys.Binding, shadow.UnsharedDefault
-	if p.FormerLink.State != shadow.FormerNone { // its copy may have other values
+	if p.FormerLink.State != shadow.FormerNone {
+		// The record's copy from the earlier sync may have other values.
 		unsent = shadow.UnsharedInitial
 	}
 	for _, f := range b.Fields() {
@@ -25,7 +31,7 @@ func Share(p *FieldPlanner) {
 		if !complete {
 			continue
 		}
-		// The status that an earlier sync has written may map back to another one than its copy has.
+		// A status that an earlier sync has written is not sent, because it may map back to another status than the copy has.
 		isEcho := unsent == shadow.UnsharedInitial && isStatus(p, f) && !p.Rec.CreatedBy.Self && writtenByAgent(p, f)
 		if sendsField(p, f) && !isEcho {
 			KindOf(p.Pact, f).share(p, f, observed)
@@ -35,6 +41,7 @@ func Share(p *FieldPlanner) {
 	}
 }
 
+// share implements [Kind]. An empty field is usually not sent.
 func (scalar) share(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	val, problem := outgoingValue(p, f, observed)
 	existing := desiredRegister(p, f)
@@ -47,7 +54,8 @@ func (scalar) share(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	}
 	switch {
 	case !existing.IsZero() && !isUnpublished():
-		return // partly shared before the store was restored; Capture compares it
+		// The record was partly shared before the store was restored. Capture compares the field.
+		return
 	case problem != nil:
 		emitClipped(p, f, observed, when())
 		if problem.Code == model.CodeRefUnresolved {
@@ -55,8 +63,11 @@ func (scalar) share(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 		}
 		holdProblem(p, f, problem)
 		return
-	case p.PactField(f).Exact: // its null is sent, so that a column that cannot store it holds the row
-	case val.IsNull() && !hasUnmappedPerson(p, f, observed): // else a partner's default assignee would replace that person
+	case p.PactField(f).Exact:
+		// An exact field is sent even if it is null, so that a column that cannot store null holds the row.
+	case val.IsNull() && !hasUnmappedPerson(p, f, observed):
+		// An empty field needs no op. A person whom the binding cannot map is sent as null, because otherwise a partner's default
+		// assignee would replace that person.
 		setSynced(p, f, observed, shadow.Version{})
 		return
 	}
@@ -76,6 +87,7 @@ func EmitRevived(p *FieldPlanner) {
 	}
 }
 
+// emitRevivedField emits one field for [EmitRevived], or holds the field if the binding cannot convert it.
 func emitRevivedField(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	val, problem := p.Sys.Binding.Get(f, observed)
 	if problem != nil {
@@ -84,13 +96,15 @@ func emitRevivedField(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	}
 	last := desiredRegister(p, f)
 	version := p.VersionOf(&last.Register)
-	if sh := p.Shadow.Fields.Get(f); sh.Observed != "" { // no local user has seen later versions
+	if sh := p.Shadow.Fields.Get(f); sh.Observed != "" {
+		// The edit is based on the shadow's version, because no local user has seen a later version.
 		version = sh.Version
 	}
 	emitInitialValue(p, f, observed, val, editBase{version: version, above: last.Op.Stamp})
 }
 
-// emitInitialValue emits one field of a new or revived record.
+// emitInitialValue emits val as the value of f in a new or revived record, and updates the shadow. It sends nothing if the pact
+// lacks the field, or does not let this site write it.
 func emitInitialValue(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, base editBase) {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok {
@@ -109,8 +123,8 @@ func emitInitialValue(p *FieldPlanner, f crdt.Field, observed model.Tuple, val v
 	setSynced(p, f, observed, version)
 }
 
-// Create returns the fields with which the shared record p.ID is created, or none if the create must wait. It holds the fields that
-// cannot be written.
+// Create returns the fields with which the copy of the shared record p.ID is created. It opens a hold for each field that cannot
+// be written. The result is empty if the create must wait, for example because a required field has no value.
 func Create(p *FieldPlanner) (write FieldWrites) {
 	p = newPass(p)
 	p.Unlinked(func() { write = createFields(p) })
@@ -134,6 +148,8 @@ func createFields(p *FieldPlanner) (write FieldWrites) {
 	return write
 }
 
+// create implements [Kind]. The create waits if a required field has no value. It also waits if the value of a required or exact
+// field cannot be written.
 func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok {
@@ -144,7 +160,8 @@ func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 	if h.Code == model.CodeDeferred {
 		return w, false
 	}
-	required := field.Required && !field.Type.IsRef() // refs.DeferCreate waits for references
+	// A required reference does not count, because refs.DeferCreate waits for references.
+	required := field.Required && !field.Type.IsRef()
 	if r.IsZero() {
 		onlyWriter := len(field.Writers) == 1 && field.Writers[0] == p.Config.Site
 		if required || onlyWriter || field.Type.IsSet() {
@@ -152,7 +169,8 @@ func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 		}
 		writes := nullWrites(p, f)
 		if intro := withIntro(p, f, value.Null()); !intro.IsNull() {
-			writes, _ = put(p, f, intro, nil) // with a problem, the copy has no intro
+			// If the binding cannot convert the text, the copy has no intro.
+			writes, _ = put(p, f, intro, nil)
 		}
 		return FieldWrite{Writes: writes}, false
 	}
@@ -165,18 +183,20 @@ func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 	if problem != nil && problem.UnknownPerson || isUnknownPerson(&h, r.Op.ID()) {
 		return planFallbackInCreate(p, f, r, &h, problem), false
 	}
-	if problem == nil && held && h.Version == r.Op.ID() && !h.IsRefusal() && blocksVersion(p, &h, h.Version) {
+	isHeldVersion := held && h.Version == r.Op.ID() && !h.IsRefusal()
+	if problem == nil && isHeldVersion && blocksVersion(p, &h, h.Version) {
 		problem = &model.Problem{Code: h.Code, Message: h.Message, Keep: h.Quiet}
 	}
 	if problem != nil {
-		// Without an exact value, its column would get a default or an empty value.
+		// The create waits for an exact field too, because its column would otherwise get a default or an empty value.
 		holdIncoming(p, f, r.Op.ID(), problem)
 		return w, required || field.Exact
 	}
 	if val.IsNull() && !isDerived(p, f) {
 		writes = nullWrites(p, f)
 	}
-	if len(writes) == 0 || p.Sys.Binding.UsesTransitions(f) { // transitions start from the system's initial status
+	if len(writes) == 0 || p.Sys.Binding.UsesTransitions(f) {
+		// A status with transitions is left out, because the transitions start from the system's initial status.
 		return w, false
 	}
 	return writeInCreate(p, f, writes, r), false
@@ -185,15 +205,16 @@ func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 // nullWrites returns the nulls that a create must write for an empty field, because its columns would
 // otherwise get their defaults. A value under on_create takes precedence.
 func nullWrites(p *FieldPlanner, f crdt.Field) model.Tuple {
-	writes, _ := p.Sys.Binding.Put(f, value.Null(), nil) // with a problem, the field is left out
+	// If the binding cannot convert null, the field is left out.
+	writes, _ := p.Sys.Binding.Put(f, value.Null(), nil)
 	return slices.DeleteFunc(writes, func(l shadow.Local) bool {
 		_, isFixed := p.Sys.Binding.OnCreate()[l.Name]
 		return isFixed || !l.Value.IsNull()
 	})
 }
 
-// writeInCreate returns the part of a create that writes the local values of the version in r. It is empty for a field that depends
-// on a status with transitions, such as a resolution: [Update] writes both afterward.
+// writeInCreate returns the part of a create that writes the local values of the version in r. The result is empty for a field
+// that depends on a status with transitions, such as a resolution. [Update] writes the status and that field after the create.
 func writeInCreate(p *FieldPlanner, f crdt.Field, writes model.Tuple, r *Register) FieldWrite {
 	if status := statusOf(p, f); status != "" && p.Sys.Binding.UsesTransitions(status) {
 		return FieldWrite{}
@@ -201,9 +222,17 @@ func writeInCreate(p *FieldPlanner, f crdt.Field, writes model.Tuple, r *Registe
 	return FieldWrite{Writes: withDependents(p, f, writes), Version: p.VersionOf(&r.Register)}
 }
 
-// confirmUnsetFields initializes the shadow of the fields that a create did not set. Values that
-// the system filled in are not edits, except for the record's number and URL, which capture emits,
-// those that setBySystem describes, and paired ones. A backfill sends none of those. A replica gets all values.
+// confirmUnsetFields initializes the shadow of the fields that the create in did not set.
+//
+// A value that the system has filled in, such as a default priority, is not an edit and is not sent. The exceptions are:
+//
+//   - the record's number and URL, which Capture emits;
+//   - the values that setBySystem describes, such as a default assignee;
+//   - a value that the administrator has paired with a value of another system.
+//
+// The last two exceptions do not apply to a backfilled record. If the system has a replica, which is another system that shows
+// its records exactly, all filled-in values are sent. If the agent cannot tell a default from a user's quick edit, it sends the
+// value.
 func confirmUnsetFields(p *FieldPlanner, in *Intent) {
 	past := backfilledUntil(p)
 	for _, f := range p.Sys.Binding.Fields() {
@@ -219,15 +248,17 @@ func confirmUnsetFields(p *FieldPlanner, in *Intent) {
 		h, _ := fieldHold(p, f)
 		switch confirmed := hasWrittenRevision(p, in) || past > 0 && isPromptReadBack(p, in); {
 		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
-			observed = InitialValues(p.Rec.History, locals, observed) // Capture finds the edit
-		case (trace.Complete || confirmed) && (setBySystem(p, f) && past == 0 && sharesAutomations(p) || p.Sys.HasReplica):
+			// A user has edited the field. The shadow gets the values from before the edit, so that Capture finds the edit.
+			observed = InitialValues(p.Rec.History, locals, observed)
+		case (trace.Complete || confirmed) && sendsFilledInValue(p, f, past):
 			setFirstValue(p, f, observed, shadow.UnsharedDefault)
 			shareIfUnset(p, f, observed)
 			continue
 		case !trace.Complete && !confirmed && !isInitialStatus(p, f, observed) && h.Code != model.CodeDeferred:
 			val, problem := p.Sys.Binding.Get(f, observed)
 			if problem != nil && problem.Code == model.CodeRefUnresolved {
-				markAsUnbasedEdit(p, f, observed) // no system sets a reference by default; capture holds the edit
+				// No system sets a reference by default, so this is an edit. Capture holds it.
+				markAsUnbasedEdit(p, f, observed)
 				continue
 			}
 			isOptIn := isRanked(p, f) && !prevails(p, f, observed)
@@ -241,23 +272,35 @@ func confirmUnsetFields(p *FieldPlanner, in *Intent) {
 		}
 		r := desiredRegister(p, f)
 		switch wanted, readable := r.readable(); {
-		case readable && convertsTo(p, f, observed, wanted): // Update would adopt it only after the comments, and a user may be quicker
+		case readable && convertsTo(p, f, observed, wanted):
+			// The default is the pact's value. Update would adopt the version too, but only after the comments are written, and a
+			// user may edit the field before that.
 			adoptRegister(p, f, observed, r)
 			closeIncomingHold(p, f)
-		case isStatus(p, f): // most copies pass through the initial status
+		case isStatus(p, f):
+			// Most copies pass through the initial status, so that status is not kept for a restore.
 			setFirstValue(p, f, observed, "")
 		default:
 			setFirstValue(p, f, observed, shadow.UnsharedDefault)
 		}
-		if _, paired := pairOf(p, f, observed); paired && !isBackfill(p) { // the administrator has said what this default means
+		if _, paired := pairOf(p, f, observed); paired && !isBackfill(p) {
+			// By pairing the value, the administrator has said what this default means.
 			shareIfUnset(p, f, observed)
 		}
 	}
 }
 
-// baseOfUnsetField returns the base of a value in a field that a create left out. A new row shows the pact's null in such
-// a column, so filling it is no conflict. Nor is replacing a value of on_create that the pact has too. Other fields may have
-// shown a default.
+// sendsFilledInValue reports whether a value that the system has given to f in a new copy is to be sent. backfilledMillis is the
+// result of backfilledUntil.
+func sendsFilledInValue(p *FieldPlanner, f crdt.Field, backfilledMillis int64) bool {
+	return setBySystem(p, f) && backfilledMillis == 0 && sharesAutomations(p) || p.Sys.HasReplica
+}
+
+// baseOfUnsetField returns the base for an edit of a field that a create left out.
+//
+// The base is the pact's version if the new copy has shown that version, so the edit causes no conflict. That is so if the value
+// under on_create maps to the pact's value, or if the copy is a row and the pact's value is null. Otherwise the edit has no base,
+// because the field may have shown a default.
 func baseOfUnsetField(p *FieldPlanner, f crdt.Field) editBase {
 	r := desiredRegister(p, f)
 	if initial, ok := model.TupleOf(p.Sys.Binding.OnCreate(), p.Locals(f)); ok && mapsTo(p, f, initial, r) {
@@ -278,11 +321,13 @@ func AdoptCreated(p *FieldPlanner, in *Intent) {
 	}
 }
 
-// SeenVersions returns the version of each register that a deleted local record last had. The plan has only needs.
+// SeenVersions returns the version of each register that a deleted local record last had. These are the versions that the user
+// had seen when deleting the record.
 func SeenVersions(p *FieldPlanner) map[crdt.Field]crdt.Base {
 	seen := map[crdt.Field]crdt.Base{}
 	for f, sh := range p.Shadow.Fields.All() {
-		// A counter adds the current versions of its registers. The shadow has only those that were sent from here.
+		// Skip a register that its counter has already added. The counter adds the current versions of all its registers, whereas
+		// the shadow has only the versions that were sent from this system.
 		if _, added := seen[f]; added || sh.Version.ID.IsZero() {
 			continue
 		}
@@ -293,8 +338,8 @@ func SeenVersions(p *FieldPlanner) map[crdt.Field]crdt.Base {
 	return seen
 }
 
-// addUnwrittenNulls adds to seen the empty values of the fields that were never read. A create leaves
-// those out.
+// addUnwrittenNulls adds to seen the version of each field that has no shadow, and is null in the pact. A create leaves such a
+// field out, so the user has seen it empty.
 func addUnwrittenNulls(p *FieldPlanner, seen map[crdt.Field]crdt.Base) {
 	for _, f := range p.Sys.Binding.Fields() {
 		if p.Shadow.Fields.Has(f) {
@@ -311,7 +356,9 @@ func (scalar) addSeen(p *FieldPlanner, f crdt.Field, seen map[crdt.Field]crdt.Ba
 	seen[f] = sharedRegisters(p).WithOrigin(f, p.Shadow.Field(f).Version).Base()
 }
 
-// recoverSeen adds to seen the versions that a deleted record had according to its shadow digest.
+// recoverSeen adds to seen the versions that a deleted record had according to its shadow digest. It applies only if the shadow
+// is of an older generation, and so cannot be trusted. The agent's own part of a counter counts as seen too, if the agent has
+// only one system for the record type.
 func recoverSeen(p *FieldPlanner, seen map[crdt.Field]crdt.Base) {
 	if p.Shadow.Generation >= p.Self.Generation {
 		return

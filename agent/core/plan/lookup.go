@@ -10,10 +10,13 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file has the methods by which the rules read the [Facts], and count what they write toward the step's budget.
+
 // ErrFact means that a rule has asked for a fact that was not loaded, which is a bug.
 var ErrFact = errors.New("a fact was not loaded")
 
-// Record returns what the store has under an ID.
+// Record returns what the store has under an ID. If that record was not loaded, the result is empty, and the stage fails with
+// [ErrFact].
 func (s *Facts) Record(id crdt.RecordID) *Record {
 	r, added := s.AddRecord(id)
 	if added {
@@ -32,7 +35,7 @@ func (s *Facts) AddRecord(id crdt.RecordID) (_ *Record, added bool) {
 	return r, true
 }
 
-// edit is Record for a caller that changes the result.
+// edit is like Record, for a caller that changes the result. [Planner.Finish] then lists the ID as edited.
 func (s *Facts) edit(id crdt.RecordID) *Record {
 	r := s.Record(id)
 	if !r.edited {
@@ -53,16 +56,16 @@ func (s *Facts) Registers(key crdt.Key) *Registers {
 	return new(Registers)
 }
 
-// Desired returns the result of [Registers.Desired].
+// Desired returns the version of a register that the systems should have; see [Registers.Desired].
 func (s *Facts) Desired(key crdt.Key) crdt.Register { return s.Registers(key).Desired(key.Field) }
 
-// DesiredID returns the ID of the op in Desired, and is faster.
+// DesiredID returns the ID of the op that [Facts.Desired] would return. It is faster than Desired.
 func (s *Facts) DesiredID(key crdt.Key) crdt.OpID {
 	id, _ := s.Registers(key).newest(key.Field)
 	return id
 }
 
-// VersionOf returns the result of [Registers.VersionOf].
+// VersionOf returns the version in r in the form that a shadow stores. The result is zero for an unwritten register.
 func (s *Facts) VersionOf(r *crdt.Register) shadow.Version {
 	if r.IsZero() {
 		return shadow.Version{}
@@ -73,11 +76,13 @@ func (s *Facts) VersionOf(r *crdt.Register) shadow.Version {
 // IsErased reports whether the feed has delivered a tombstone of key's record.
 func (s *Facts) IsErased(key crdt.Key) bool { return s.Registers(key).Received.Erased }
 
-// IsCaughtUp reports whether the feed was read up to the last known head. Only then can an unknown record that the agent's account
-// created be treated as new: the store may be an old backup, and the feed may still deliver the record's link.
+// IsCaughtUp reports whether the agent has read the feed up to the last known head.
+//
+// Until then, the agent must not treat an unknown record that its own account has created as new. The store may be an old backup,
+// and the feed may still deliver the record's link.
 func (s *Facts) IsCaughtUp() bool { return s.Feed.Offset >= s.Feed.Head }
 
-// Hold returns the hold of a field, or of a whole record or entry if f is "", and whether there is one.
+// Hold returns the hold of a field, or of a whole record or entry if f is "". It reports false if no such hold is open.
 func (s *Facts) Hold(id crdt.RecordID, f crdt.Field) (model.Hold, bool) {
 	return s.Record(id).Holds.Hold(f)
 }
@@ -100,11 +105,12 @@ func (s *Facts) IsSkipped(h *model.Hold) bool {
 	return h.Code != "" && s.Decision(h.Record, h.Field).Skips(h)
 }
 
-// Explain returns the result of [model.Hold.Explain].
+// Explain calls [model.Hold.Explain] with the operator's last decision on h.
 func (s *Facts) Explain(d verified.Difference, h *model.Hold) verified.Difference {
 	return h.Explain(d, s.Decision(h.Record, h.Field))
 }
 
+// lacks fails the stage with [ErrFact].
 func (s *Facts) lacks(fact string) { s.fail(fmt.Errorf("%w: %s", ErrFact, fact)) }
 
 func (s *Facts) fail(err error) {
@@ -113,8 +119,8 @@ func (s *Facts) fail(err error) {
 	}
 }
 
-// SpendRow charges the rows of one op, link or hold to the step's write budget. Charge only work that the next step need not
-// repeat; otherwise that step would stop at the same place.
+// SpendRow charges the rows of one op, link or hold to the step's write budget; see [MaxStepBytes]. Charge only work that the
+// next step need not repeat. Otherwise the next step would stop at the same place.
 func (s *Facts) SpendRow() { s.SpentBytes += RowOverheadBytes }
 
 // SpendBytes charges a text of n bytes to the step's write budget.

@@ -9,9 +9,12 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// In a sync loop, each write of a field is followed by a local edit, whose write at another site is followed by an
-// edit there. Automation rules and undeclared normalization can do that forever without identifying themselves, so
-// loops are detected by timing. Tables need more evidence; see stopIfRowLoops.
+// This file detects sync loops. It starts at detectLoop.
+//
+// In a sync loop, each write of a field is followed by a local edit. That edit is written to the other system, where it is
+// followed by an edit too. For example, a rule in one system raises a ticket's priority, and a rule in the other system lowers
+// it. Automation rules and undeclared normalization can do that forever without identifying themselves, so loops are detected by
+// timing. A round is one write of the agent together with the reaction to it. Tables need more evidence; see stopIfRowLoops.
 
 const (
 	// maxLoopDelay is how soon after the agent's write an edit counts as a reaction to it.
@@ -25,8 +28,9 @@ const (
 // Loop counts the consecutive writes of a field that got a quick reaction.
 type Loop = agentv1.SyncLoop
 
-// detectLoop counts a local edit of f if it is a reaction to the agent's write, and holds the tenth in a row. The
-// hold lasts until the field changes again or an operator resolves it. One slower edit resets the count.
+// detectLoop counts a local edit of f if it is a reaction to the agent's write. It holds the tenth reaction in a row, and reports
+// whether the edit must not be sent. The hold lasts until the field changes again or an operator resolves it. A single slower
+// edit resets the count.
 func detectLoop(p *FieldPlanner, f crdt.Field, observed model.Tuple, when EditTime) (held bool) {
 	if p.Sys.Capabilities.Table {
 		return stopIfRowLoops(p, f, observed)
@@ -37,10 +41,11 @@ func detectLoop(p *FieldPlanner, f crdt.Field, observed model.Tuple, when EditTi
 	}
 	s, digest := p.Loops[f], observed.Digest()
 	_, hasHold := fieldHold(p, f)
-	// An unexplained read-back is a reaction even if a debounce delayed its capture.
+	// An unexplained read-back (EchoObserved) counts as a reaction, even if a debounce has delayed its capture.
 	reaction := cmp.Or(model.Millis(when.At), p.systemNow())-sh.WroteMillis <= maxLoopDelay.Milliseconds() || digest == sh.EchoObserved
 	switch {
-	case s != nil && crdt.Stamp(s.Written) == sh.Version.Stamp && (hasHold || reaction): // already counted
+	case s != nil && crdt.Stamp(s.Written) == sh.Version.Stamp && (hasHold || reaction):
+		// The reaction to this version was counted by an earlier read.
 	case reaction:
 		s = nextRound(s, sh.Version.Stamp, digest)
 		setLoop(p, f, s)
@@ -56,7 +61,8 @@ func detectLoop(p *FieldPlanner, f crdt.Field, observed model.Tuple, when EditTi
 	return true
 }
 
-// nextRound returns the count after a reaction to the version written. prev may be nil. digest identifies the reaction.
+// nextRound returns the count after a reaction to the version with the stamp written. prev is the count so far, or nil. digest
+// identifies the local values of the reaction.
 func nextRound(prev *Loop, written crdt.Stamp, digest string) *Loop {
 	s := &Loop{Count: 1, Written: uint64(written)}
 	if prev != nil {

@@ -14,21 +14,27 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Applications on both sides may update one row all day, so an edit after each write proves nothing in a table. The
-// difference is that a loop stands still while its edit is not sent, and a busy row does not. A row whose edits and
-// writes keep alternating is therefore tested: the agent delays its edit for a few rounds' time. It is held only if it
-// has stood still in each of these pauses, and was edited again right after the next write.
+// This file detects sync loops in tables. It starts at stopIfRowLoops.
 //
-// The whole row has one count, because a trigger may react to the write of one column by changing another.
+// In a sync loop, a trigger on each side reacts to every write of the agent with an edit. A round is one write together with that
+// reaction. But applications on both sides may also update one row all day, so an edit after each write proves nothing in a
+// table.
+//
+// The difference is that a loop stands still while its edit is not sent, and a busy row does not. The agent therefore tests a row
+// whose edits and writes keep alternating: it delays the row's edit for the time of a few rounds. The row is held only if it has
+// stood still in each of these pauses, and was edited again right after the next write.
+//
+// The whole row has one count, because a trigger may react to the write of one column by changing another column.
 
 const (
-	// firstPauseRound is the round of the first pause. The next rounds have one too, until the edit is held in lastRowRound.
+	// firstPauseRound is the round of the first pause. Each further round before lastRowRound has a pause too.
 	firstPauseRound = 30
-	lastRowRound    = firstPauseRound + 3
+	// lastRowRound is the round in which the edit is held.
+	lastRowRound = firstPauseRound + 3
 	// A pause lasts as long as roundsPerPause of the earlier rounds, but at least minLoopPause.
 	roundsPerPause = 4
 	minLoopPause   = 4 * time.Second
-	// maxEditsPerWrite is how many edits a reaction may consist of. A row with more has an application of its own.
+	// maxEditsPerWrite is how many edits a reaction may consist of. More edits show that an application is updating the row.
 	maxEditsPerWrite = 2
 )
 
@@ -43,15 +49,19 @@ const (
 
 // rowEdit describes the unsent edits in one read of a row.
 type rowEdit struct {
-	digest      string
-	nowMillis   int64
-	wroteMillis int64 // when the agent last wrote the row, or 0
-	delayMillis int64 // the time from that write to the edits
-	held        bool  // the row has the hold of a loop
+	// digest identifies the edited values. It is "" in the early rounds, which do not need it.
+	digest    string
+	nowMillis int64
+	// wroteMillis is when the agent last wrote the row, or 0.
+	wroteMillis int64
+	// delayMillis is the time from that write to the edits.
+	delayMillis int64
+	// held is true if the row has the hold of a sync loop.
+	held bool
 }
 
-// advanceRowLoop returns the state of a row after a read with edits, and what to do with them. The state is nil for a
-// row that shows no sign of a loop. prev is not modified.
+// advanceRowLoop returns the state of a row after a read with edits, and what to do with the edits. The state is nil for a row
+// that shows no sign of a loop. prev is the state before the read, or nil. It is not modified.
 func advanceRowLoop(prev *Loop, e rowEdit) (*Loop, loopAction) {
 	if prev.GetCount() >= lastRowRound {
 		if e.held && e.digest == prev.HeldDigest {
@@ -62,13 +72,16 @@ func advanceRowLoop(prev *Loop, e rowEdit) (*Loop, loopAction) {
 	if prev.GetPausedMillis() != 0 {
 		return continuePause(prev, e)
 	}
-	if e.wroteMillis == 0 || e.delayMillis > maxLoopDelay.Milliseconds() || prev.GetPauseMillis() != 0 && 2*e.delayMillis > prev.PauseMillis {
+	isReaction := e.wroteMillis != 0 && e.delayMillis <= maxLoopDelay.Milliseconds()
+	slowerThanHalfPause := prev.GetPauseMillis() != 0 && 2*e.delayMillis > prev.PauseMillis
+	if !isReaction || slowerThanHalfPause {
 		return nil, loopSend
 	}
 	s := &Loop{StartedMillis: e.nowMillis}
 	if prev != nil && e.wroteMillis-prev.WroteMillis < maxRoundTime.Milliseconds()+prev.PauseMillis {
 		s = proto.CloneOf(prev)
 	}
+	// Without a new write, the edit belongs to the current round.
 	if e.wroteMillis <= s.WroteMillis {
 		if s.Edits++; s.Edits > maxEditsPerWrite {
 			return nil, loopSend
@@ -87,7 +100,8 @@ func advanceRowLoop(prev *Loop, e rowEdit) (*Loop, loopAction) {
 	return s, loopDelay
 }
 
-// continuePause is advanceRowLoop during a pause. In its first half, a loop may still react to writes that were under way.
+// continuePause is advanceRowLoop during a pause. A further edit in the second half of the pause shows that the row is only busy.
+// In the first half, a loop may still react to writes that were under way.
 func continuePause(prev *Loop, e rowEdit) (*Loop, loopAction) {
 	s, elapsed := proto.CloneOf(prev), e.nowMillis-prev.PausedMillis
 	if e.wroteMillis > s.WroteMillis {
@@ -106,7 +120,8 @@ func continuePause(prev *Loop, e rowEdit) (*Loop, loopAction) {
 	return s, loopSend
 }
 
-// stopIfRowLoops is detectLoop for an edit of f in a table. The first edit of a read decides for all.
+// stopIfRowLoops is detectLoop for an edit of f in a table. It reports whether the edit is delayed or held. The decision is made
+// at the first edited field of a read, and applies to all fields of the row.
 func stopIfRowLoops(p *FieldPlanner, f crdt.Field, observed model.Tuple) (stopped bool) {
 	if p.pass.rowLoop == "" {
 		prev := p.Loops[""]
@@ -141,7 +156,8 @@ func inspectRowEdit(p *FieldPlanner, prev *Loop) rowEdit {
 		e.wroteMillis = max(e.wroteMillis, p.Shadow.Field(f).WroteMillis)
 	}
 	e.delayMillis = cmp.Or(model.Millis(p.Rec.Updated), p.systemNow()) - e.wroteMillis
-	if prev.GetCount()+1 < firstPauseRound { // the rest is not needed yet
+	if prev.GetCount()+1 < firstPauseRound {
+		// The digest and the hold are not needed before the first pause.
 		return e
 	}
 	var digests strings.Builder

@@ -9,16 +9,20 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole
-// value. It applies the edit to the shadow's version if that is still current. Otherwise it returns
-// c.val, the value mapped from the local fields alone.
+// This file handles a system that stores only a part of a shared value, such as the start of a long description, or an address
+// without its region. When a user edits such a value, the missing part must not be deleted at the other sites.
+
+// mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole value. If the shadow's version is
+// still current, it applies the user's change to that version. Otherwise it returns c.val, the value mapped from the local fields
+// alone.
 //
-// The merge is needed even if the system had the whole value, because the edit may have pushed the end
-// of a text over the system's length limit.
+// The merge is needed even if the system had the whole value, because the edit may have pushed the end of a text over the
+// system's length limit.
 func mergeLossyEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
 	sh, val, had := p.Shadow.Fields.Get(f), c.val, c.wanted
 	if m, ok := mergerOf(p, f); ok && sh.Observed != "" && isRanked(p, f) {
-		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed) // a cleared opt-out is an opt-in, whatever the pact has now
+		// The field is a consent. Clearing an opt-out means an opt-in, whatever the pact has now.
+		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed)
 	}
 	if !c.readable || hasUnmappedPerson(p, f, observed) || sh.Observed == "" || c.want.Op.ID() != sh.Version.ID {
 		return val, nil
@@ -35,15 +39,15 @@ func mergeLossyEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *chan
 	return val, nil
 }
 
-// mergerOf returns the binding if it merges edits of f. References are never merged.
+// mergerOf returns the binding as a Merger. It reports false if the binding cannot merge edits, or if f contains references.
 func mergerOf(p *FieldPlanner, f crdt.Field) (model.Merger, bool) {
 	m, ok := p.Sys.Binding.(model.Merger)
 	field, known := p.Pact.FieldForRegister(f)
 	return m, ok && (!known || len(field.Refs()) == 0)
 }
 
-// MinTruncatedBytes is the length below which the start of a written text counts as a user's edit,
-// and not as the system's truncation at a limit that its connector does not declare.
+// MinTruncatedBytes is the shortest length at which a system is assumed to cut a text, if its connector declares no limit. If
+// less than that remains of a written text, the change counts as a user's edit.
 const MinTruncatedBytes = 32
 
 // truncaterOf returns the binding for the record, if it is a Truncater.
@@ -68,8 +72,8 @@ func truncatedBySystem(p *FieldPlanner, f crdt.Field, written, observed model.Tu
 	return problem == nil && isTruncationOf(p, f, full, observed)
 }
 
-// storedBeforeEdit returns what the system stored of a write that a user has edited since: the
-// truncated text if the history has one, and otherwise written.
+// storedBeforeEdit returns what the system stored of a write that a user has edited since. That is the truncated text if the
+// history shows a truncation, and otherwise written.
 func storedBeforeEdit(p *FieldPlanner, f crdt.Field, written model.Tuple) model.Tuple {
 	locals := p.Locals(f)
 	stored := InitialValues(p.Rec.History, locals, written)
@@ -84,9 +88,11 @@ func storedBeforeEdit(p *FieldPlanner, f crdt.Field, written model.Tuple) model.
 	return written
 }
 
-// restoreTruncatedEnd returns the value of a local text whose base version is unknown or no longer
-// stored. If the current version exceeds the system's declared limit, no user there has seen its
-// end, which is therefore kept. Otherwise the result is val.
+// restoreTruncatedEnd returns the pact value of a local text whose base version is unknown or no longer stored. val is the value
+// mapped from the local text alone, and is the usual result.
+//
+// If the pact's current version exceeds the system's declared limit, no user of this system has seen the end of that version. The
+// result then keeps that end.
 func restoreTruncatedEnd(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value) value.Value {
 	truncater, ok := truncaterOf(p)
 	if !ok || val.Kind() != value.KindText {
@@ -106,7 +112,8 @@ func restoreTruncatedEnd(p *FieldPlanner, f crdt.Field, observed model.Tuple, va
 	}
 	local := p.Locals(f)[0]
 	if truncater.Truncated(f, full, observed) && 2*len(observed.Get(local).AsText()) >= len(short.Get(local).AsText()) {
-		return full // cut near the limit, so by the system and not by a user
+		// The text ends near the limit, so the system has cut it, and not a user.
+		return full
 	}
 	if merged, problem := truncater.Merge(f, full, short, observed); problem == nil {
 		return merged
@@ -127,6 +134,7 @@ func emitClipped(p *FieldPlanner, f crdt.Field, observed model.Tuple, when EditT
 	}
 	version, sent := emitFieldOp(p, f, val, editBase{}, when)
 	if sent {
-		setShadow(p, f, shadow.Field{Version: version}) // the local text differs from this version
+		// The shadow gets no local values, because the local text differs from this version.
+		setShadow(p, f, shadow.Field{Version: version})
 	}
 }

@@ -16,21 +16,31 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file turns an edit into an op: it stamps the edit, encrypts its value, and adds it to the outbox. It starts at
+// [Planner.Emit].
+
 // Op is an edit of one register.
 type Op struct {
 	Key   crdt.Key
 	Value value.Value
-	Base  crdt.Base
-	Above crdt.Stamp // the stamp must be greater than this
-	When  EditTime
-	Ahead time.Duration // how far the clock of When is ahead of the agent's
-	Code  string        // for the journal; "" for a user's edit
+	// Base is the version that the user had seen.
+	Base crdt.Base
+	// Above is a stamp that the op's stamp must exceed.
+	Above crdt.Stamp
+	// When is the time of the edit, as far as it is known.
+	When EditTime
+	// Ahead is how far the clock of When is ahead of the agent's clock.
+	Ahead time.Duration
+	// Code tells the journal why the op was made. It is "" for a user's edit.
+	Code string
 
-	Private bool // seal the value with Env.LinkKey, which only this agent has, instead of the pact's key
+	// Private is true if the value is sealed with Env.LinkKey, which only this agent has, instead of the pact's key.
+	Private bool
 
-	// SetStamp sets these.
-	Stamp    crdt.Stamp
-	InFuture time.Duration // how far When is ahead of the present, which caps the stamp
+	// Stamp is the op's stamp. SetStamp sets it.
+	Stamp crdt.Stamp
+	// InFuture is how far When is ahead of the present, which caps the stamp. SetStamp sets it.
+	InFuture time.Duration
 }
 
 // PolledOp returns an op whose edit has no known time, so that it counts as made now.
@@ -38,7 +48,7 @@ func PolledOp(key crdt.Key, v value.Value) *Op {
 	return &Op{Key: key, Value: v, When: EditTime{Class: crdt.EvidencePoll}}
 }
 
-// SetStamp gives op the stamp of its edit time, as far as its base and the present allow. p is the op's pact.
+// SetStamp gives op the stamp of its edit time, raised above op.Above and capped by the present. p is the op's pact.
 func (op *Op) SetStamp(e *Env, p *pact.Pact) *model.Problem {
 	// now and at are on the hub's clock. Subtracting op.Ahead converts the system's clock to the
 	// agent's, and subtracting e.Self.AheadMillis converts the agent's clock to the hub's.
@@ -48,8 +58,9 @@ func (op *Op) SetStamp(e *Env, p *pact.Pact) *model.Problem {
 		at = op.When.At.Add(-op.Ahead).UnixMilli() - e.Self.AheadMillis
 	}
 	if RankOf(p, op.Key, op.Value) == RankYields {
-		// The lowest stamp that follows the base loses to a concurrent value that prevails in every join, so
-		// the rule holds at all sites at once, although the hub cannot read the values.
+		// A value that yields, such as an opt-in, gets the lowest stamp that follows its base. It then loses to every concurrent
+		// value that prevails, such as an unsubscribe. So the rule holds at all sites at once, although the hub cannot read the
+		// values.
 		at = 0
 	}
 	stamp, err := hlc.Next(at, now, op.Above)
@@ -60,7 +71,8 @@ func (op *Op) SetStamp(e *Env, p *pact.Pact) *model.Problem {
 	return nil
 }
 
-// CheckSeal returns a Problem if v cannot be sealed for a register. See Op.Private.
+// CheckSeal returns a Problem if v cannot be sealed for a register, because v is too large or the agent lacks the key. private is
+// as in Op.Private.
 func (e *Env) CheckSeal(key crdt.Key, v value.Value, private bool) *model.Problem {
 	if keyring.CheckSize(v) != nil {
 		return &model.Problem{Code: "op.oversize", Message: fmt.Sprintf("the value has %d bytes, limit %d; shorten it", len(v.Canonical()), keyring.ValueBytesMax)}
@@ -71,8 +83,8 @@ func (e *Env) CheckSeal(key crdt.Key, v value.Value, private bool) *model.Proble
 	return &model.Problem{Code: model.CodeKeyMissing, Message: "the edit is not sent, because Entente has no current encryption key"}
 }
 
-// NewOp stamps an edit that concerns a system, which may be "", and returns its op without a sequence number and a value.
-// Otherwise it returns the hold that keeps the edit from being sent.
+// NewOp stamps an edit, and returns its op, which has no sequence number and no value yet. If the edit cannot be sent, NewOp
+// returns a hold instead. system is the system that the edit concerns, or "".
 func (e *Env) NewOp(system string, edit *Op) (crdt.Op, *model.Hold) {
 	key, p := edit.Key, e.Config.Pacts[edit.Key.Pact]
 	if problem := cmp.Or(edit.SetStamp(e, p), e.CheckSeal(key, edit.Value, edit.Private)); problem != nil {
@@ -89,12 +101,16 @@ func (e *Env) NewOp(system string, edit *Op) (crdt.Op, *model.Hold) {
 	return op, nil
 }
 
-// OwnVersion returns the version of one of the agent's ops. In place of a position in the feed, it has that of its base.
+// OwnVersion returns the version of one of the agent's ops. The op may have no origin in the feed yet, so the version gets the
+// origin of the op's base.
 func OwnVersion(op *crdt.Op) shadow.Version {
 	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: op.Base.Origin}
 }
 
-// Seal sets the value of a numbered op to v. end is the [Env.SharingEnd] of its [Env.GuardedRecord], or nil.
+// Seal encrypts v, and sets it as the value of op, which must have its sequence number. private is as in Op.Private.
+//
+// end is nil, or the op that ended the sharing of the record; see [Env.GuardedRecord] and [Env.SharingEnd]. The value is then
+// sealed as of the pact version of end, which leaves out the members who joined later; see [keyring.Keyring.SealAsOf].
 func (e *Env) Seal(op *crdt.Op, v value.Value, private bool, end *crdt.Op) (err error) {
 	switch {
 	case private:
@@ -110,8 +126,12 @@ func (e *Env) Seal(op *crdt.Op, v value.Value, private bool, end *crdt.Op) (err 
 	return err
 }
 
-// GuardedRecord returns the record that the value v of a register belongs to, if the pact has later members. Users still edit the
-// copies of a record that is no longer shared, and those members must not read that.
+// GuardedRecord returns the record whose [Env.SharingEnd] must be checked before the value v of a register is sealed. For an
+// entry, such as a comment, that is the parent record that v names. guarded is false if no check is needed: no member has joined
+// the pact after this site, or the register is reserved.
+//
+// The check is needed because users still edit the copies of a record that is no longer shared. Members who joined later must not
+// read these edits.
 func (e *Env) GuardedRecord(key crdt.Key, v value.Value) (_ crdt.Key, guarded bool) {
 	if own, last := e.Config.Keyring.Joins(key.Pact); last <= own || key.Field.Reserved() {
 		return key, false
@@ -124,8 +144,8 @@ func (e *Env) GuardedRecord(key crdt.Key, v value.Value) (_ crdt.Key, guarded bo
 	return key, true
 }
 
-// Emit plans an op, and returns its version. If it cannot be stamped or sealed, Emit opens a hold and returns false. It also does the
-// latter for an erased record.
+// Emit plans an op, and returns its version. If the op cannot be stamped or sealed, Emit opens a hold and returns false. For an
+// erased record, Emit returns false without a hold, unless the register survives an erasure.
 func (p *Planner) Emit(edit *Op) (v shadow.Version, ok bool) {
 	registers := p.Registers(edit.Key)
 	if registers.Received.Erased && !edit.Key.Field.SurvivesErasure() {
@@ -156,7 +176,8 @@ func (p *Planner) Overwrite(old *crdt.Register, edit *Op) (ok bool) {
 	return ok
 }
 
-// SetRegister emits an op for a register that only this system writes, unless it has that value. An unwritten one counts as null.
+// SetRegister emits an op for a register that only this system writes, unless the register already has the value v. An unwritten
+// register counts as null.
 func (p *Planner) SetRegister(key crdt.Key, v value.Value) {
 	if v.IsNull() && p.DesiredID(key).IsZero() {
 		return
@@ -167,7 +188,8 @@ func (p *Planner) SetRegister(key crdt.Key, v value.Value) {
 	}
 }
 
-// SetUnshared sets or clears the system's [crdt.UnsharedField] in key's record or entry.
+// SetUnshared sets or clears the mark by which the system says that it no longer shares key's record or entry; see
+// [crdt.UnsharedField].
 func (p *Planner) SetUnshared(key crdt.Key, unshared bool) {
 	key.Field = crdt.UnsharedField(p.Config.Site, p.System)
 	if !unshared && p.DesiredID(key).IsZero() {

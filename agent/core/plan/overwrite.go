@@ -9,8 +9,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// keepUnshared stores the local values that a write of f is about to replace, unless they are shared.
-// observed holds the values of f, and writes may have further fields.
+// This file keeps the values that the agent overwrites although no other system has them, so that an operator can restore them.
+// An example is a user's edit of a field that this system only receives.
+
+// keepUnshared stores the local values that a write of f is about to replace, unless the pact has had these values. observed has
+// the local values of f. writes may also set further local fields, such as the resolution that goes with a status. Their old
+// values are stored too.
 func keepUnshared(p *FieldPlanner, f crdt.Field, observed, writes model.Tuple) {
 	others := model.Tuple{}
 	for name := range writes.All() {
@@ -29,14 +33,16 @@ func keepUnshared(p *FieldPlanner, f crdt.Field, observed, writes model.Tuple) {
 		keepOverwritten(p, f, observed, sh.Unshared)
 	case isUnidentified(p, f, observed) && (sh.Person == shadow.PersonKept || sh.WroteMillis == 0):
 		keepOverwritten(p, f, observed, shadow.UnsharedPerson)
-	case !sh.Observed.Equal(observed) && !isEmpty(observed) && !atIntermediateStatus(p, f, observed): // its hold does not block writes
+	case !sh.Observed.Equal(observed) && !isEmpty(observed) && !atIntermediateStatus(p, f, observed):
+		// The value is an edit that could not be sent, and whose hold does not block writes.
 		keepOverwritten(p, f, observed, shadow.UnsharedUnsendable)
 	}
 }
 
 // keepOverwritten stores local values of f that the agent overwrites, so that they can be restored.
 func keepOverwritten(p *FieldPlanner, f crdt.Field, local model.Tuple, why shadow.Unshared) {
-	if p.Sys.Role == model.RoleTracker && isStatus(p, f) { // its team moves an issue along until the source is closed
+	if p.Sys.Role == model.RoleTracker && isStatus(p, f) {
+		// The system tracks the issues of an upstream project. Its team moves an issue along until the upstream issue is closed.
 		why = shadow.UnsharedFollower
 	}
 	o := KeepOverwritten{Field: f, Reason: why, Locals: local}
@@ -49,17 +55,19 @@ func keepOverwritten(p *FieldPlanner, f crdt.Field, local model.Tuple, why shado
 	p.Do(o)
 }
 
-// keepReplaced keeps a shared value of f that the initial sync gives up without a conflict, unless it is empty.
+// keepReplaced stores the shared value v of f, which the initial sync replaces without a conflict. It does not store an empty
+// value.
 func keepReplaced(p *FieldPlanner, f crdt.Field, v value.Value) {
 	if v.IsNull() {
 		return
 	}
-	locals, _ := p.Sys.Binding.Put(f, v, p.Rec.Fields) // restoring needs only the value
+	// A problem is ignored, because a restore needs only the value.
+	locals, _ := p.Sys.Binding.Put(f, v, p.Rec.Fields)
 	p.Do(KeepOverwritten{Field: f, Reason: shadow.UnsharedInitial, Locals: locals, Value: v, Converted: true})
 }
 
-// setFirstValue initializes the shadow of a field whose first local values are not sent. why applies
-// unless they are empty.
+// setFirstValue initializes the shadow of a field whose first local values are not sent. why is the reason under which the values
+// are kept if the agent overwrites them. Empty values are not kept.
 func setFirstValue(p *FieldPlanner, f crdt.Field, observed model.Tuple, why shadow.Unshared) {
 	if val, problem := p.Sys.Binding.Get(f, observed); isEmpty(observed) || problem == nil && val.IsNull() {
 		why = ""
@@ -67,6 +75,7 @@ func setFirstValue(p *FieldPlanner, f crdt.Field, observed model.Tuple, why shad
 	setUnshared(p, f, observed, shadow.Version{}, why)
 }
 
+// isEmpty reports whether all local values are null or blank.
 func isEmpty(local model.Tuple) bool {
 	for _, v := range local.All() {
 		if !model.TrimTextValue(v).IsNull() {

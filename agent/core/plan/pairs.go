@@ -9,19 +9,24 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Two systems of one site can pair their statuses, or the values of another enum. The source sends a paired status as a
-// pact.OwnValue, and the receiver translates that with the table that it has when it writes.
+// This file handles paired statuses, and statuses that an administrator renames.
 //
-// A new or changed pair applies from a record's next change, with two exceptions. It applies at once to a change that
-// the receiver has not written yet, and to all records if the rule says so.
+// A pact has only general statuses, such as "in progress". Two systems of one site can also pair their own statuses directly,
+// such as On Hold with Waiting. The same goes for the values of any other enum. The source, which is the system in which the
+// status changed, sends a paired status as a pact.OwnValue. The receiver translates that value with the table of pairs that it
+// has when it writes.
+//
+// A new or changed pair applies from a record's next change, with two exceptions. It applies at once to a change that the
+// receiver has not written yet. It also applies to all records if the field's rule says so; see reappliesPairs.
 
-// enumBinding returns the binding of the planner's system, or false if that has no tables.
+// enumBinding returns the binding of the planner's system. It reports false if the binding has no tables of enum values.
 func enumBinding(p *FieldPlanner) (model.EnumBinding, bool) {
 	b, ok := p.BindingOf(p.System).(model.EnumBinding)
 	return b, ok
 }
 
-// pairOf returns [model.EnumBinding.Paired] for local values of f.
+// pairOf reports whether the local values of f are paired directly with a value of another system. listed is the pact value that
+// they would convert to without the pair.
 func pairOf(p *FieldPlanner, f crdt.Field, local model.Tuple) (listed value.Value, ok bool) {
 	if b, ok := enumBinding(p); ok {
 		return b.Paired(f, local)
@@ -29,16 +34,17 @@ func pairOf(p *FieldPlanner, f crdt.Field, local model.Tuple) (listed value.Valu
 	return listed, false
 }
 
-// changesPair reports whether f has changed to or from a value that is paired directly. A value that the binding no
-// longer knows may be a former name of the new one.
+// changesPair reports whether f has changed to or from a value that is paired directly. A change to a paired value does not count
+// if the binding no longer knows the old value, because that may be a former name of the new value.
 func changesPair(p *FieldPlanner, f crdt.Field, before, after model.Tuple) bool {
 	_, was := pairOf(p, f, before)
 	_, is := pairOf(p, f, after)
 	return (was || is && len(meaningsOf(p, f, before)) > 0) && !model.EqualTuple(before, after)
 }
 
-// isPairAwaited reports whether local is paired, and another system has yet to write f. The source then repeats its
-// value, because the receiver would write the counterpart of the general one, such as "resolved" for a rejected issue.
+// isPairAwaited reports whether the local values are paired, and another of the agent's systems has yet to write f. The source
+// then sends its value again, as a paired value. Otherwise the receiver would write its counterpart of the general value, such as
+// "resolved" for a rejected issue.
 func isPairAwaited(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	own := p.Shadow.Field(f)
 	for system, other := range p.Counterparts {
@@ -51,12 +57,17 @@ func isPairAwaited(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	return false
 }
 
-// awaitsPair reports whether the system only now begins to sync f, and the source is about to repeat the value in r.
+// awaitsPair reports whether the write of the version in r should wait. That is so if this system only now begins to sync f, and
+// the source of the version is about to send it again as a paired value, because the source's binding has changed.
 func awaitsPair(p *FieldPlanner, f crdt.Field, r *Register) bool {
 	for system, other := range p.Counterparts {
 		b, sent := p.BindingOf(system), other.Fields.Get(f)
 		enum, ok := b.(model.EnumBinding)
-		if !ok || !p.Shadow.Field(f).Version.ID.IsZero() || other.Binding == b.Revision() || sent.Version.ID != r.Op.ID() || !b.Sends(f) {
+		if !ok || !p.Shadow.Field(f).Version.ID.IsZero() {
+			continue
+		}
+		isReboundSource := other.Binding != b.Revision() && sent.Version.ID == r.Op.ID() && b.Sends(f)
+		if !isReboundSource {
 			continue
 		}
 		if _, paired := enum.Paired(f, sent.Observed.Tuple()); paired {
@@ -79,24 +90,27 @@ func standsForVersion(p *FieldPlanner, f crdt.Field, local model.Tuple, r *Regis
 	return !awaitsWrite || !isOwnValue(p, f, r.Value) || needsNoWrite(p, f, r.Value, local)
 }
 
+// isOwnValue reports whether v is a paired value of f, and not one of the pact's general values.
 func isOwnValue(p *FieldPlanner, f crdt.Field, v value.Value) bool {
 	_, ok := p.PactField(f).OwnValue(v.AsText())
 	return ok
 }
 
+// reappliesPairs reports whether the rule of f says that a changed pair also applies to existing records.
 func reappliesPairs(p *FieldPlanner, f crdt.Field) bool {
 	b, ok := enumBinding(p)
 	return ok && b.ReappliesPairs(f)
 }
 
-// rewritesPair reports whether a new rule of f replaces the value that the agent has written for wanted.
+// rewritesPair reports whether the receiver writes f again under a new rule. It does so if the agent has written the present
+// local value for the paired value wanted, and the new rule translates wanted differently.
 func rewritesPair(p *FieldPlanner, f crdt.Field, observed model.Tuple, wanted value.Value) bool {
 	isAgents := p.Shadow.Field(f).WroteMillis > 0 && (!p.HasHistory(p.Locals(f)) || writtenByAgent(p, f))
 	return reappliesPairs(p, f) && isAgents && isOwnValue(p, f, wanted) && !needsNoWrite(p, f, wanted, observed)
 }
 
-// resendsPair reports whether the source sends f again under a new rule. It does so only if another system still has
-// the value that the agent has written for wanted, so that no person's choice is replaced.
+// resendsPair reports whether the source sends f again under a new rule. The source does so only if another system still has the
+// value that the agent has written there for the pact value wanted, so that no person's choice is replaced.
 func resendsPair(p *FieldPlanner, f crdt.Field, observed model.Tuple, wanted value.Value) bool {
 	own := p.Shadow.Field(f)
 	if _, paired := pairOf(p, f, observed); !paired || own.WroteMillis > 0 || !reappliesPairs(p, f) {
@@ -115,7 +129,7 @@ func resendsPair(p *FieldPlanner, f crdt.Field, observed model.Tuple, wanted val
 	return false
 }
 
-// formerNames returns [model.EnumBinding.FormerNames].
+// formerNames returns the forms that local values had before an administrator renamed some of them.
 func formerNames(p *FieldPlanner, local model.Tuple) []model.Tuple {
 	if b, ok := enumBinding(p); ok {
 		return b.FormerNames(local)
@@ -123,7 +137,7 @@ func formerNames(p *FieldPlanner, local model.Tuple) []model.Tuple {
 	return nil
 }
 
-// followRenamedValue gives the shadow of f the new name of its value, so that a rename is no edit.
+// followRenamedValue gives the shadow of f the new name of its value, so that renaming a status does not count as an edit.
 func followRenamedValue(p *FieldPlanner, f crdt.Field) {
 	observed, ok := p.Observed(f)
 	if ok && slices.ContainsFunc(formerNames(p, observed), p.Shadow.Field(f).Observed.Equal) {

@@ -12,14 +12,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Each company has people whom the other's system does not know. A person field has one register, with
-// the latest assignment, and a system that cannot store that person keeps what it has. Its shadow then
-// gets the version, so that the write is not repeated, and a shadow.PersonState, so that removing the
-// person on one side does not empty the other.
+// This file handles person fields, such as the assignee, when a system does not know the person. The rules start at planPerson.
 //
-// Connectors need not tell an unknown person from an inactive or unassignable one. Any write of a person that
-// a system rejects as invalid, or ignores, opens the quiet hold CodePersonUnknown. The next Update applies
-// the binding's model.PersonPolicy and closes it.
+// Each company has people whom the other company's system does not know. A person field has one register, with the latest
+// assignment. A system that cannot store that person keeps its own assignee. Its shadow still gets the version, so that the write
+// is not repeated. The shadow also gets a shadow.PersonState, so that removing the assignee on one side does not remove the other
+// side's own assignee.
+//
+// Connectors need not tell an unknown person from an inactive or unassignable person. If a system rejects the write of a person
+// as invalid, or ignores the write, the agent opens the quiet hold CodePersonUnknown. The next Update applies the binding's
+// model.PersonPolicy and closes the hold. The policy may name a fallback user, who is assigned in place of an unknown person.
 
 // codeUnidentified marks, in the journal, a local person who cannot be sent.
 const codeUnidentified = "person.unidentified"
@@ -28,7 +30,7 @@ func isPerson(p *FieldPlanner, f crdt.Field) bool {
 	return p.PactField(f).Type == pact.TypePerson
 }
 
-// isUnidentified reports whether local has a person whom the binding cannot map, and keeps to this site.
+// isUnidentified reports whether local has a person whom the binding cannot map, and who is therefore not sent to other sites.
 func isUnidentified(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	if !isPerson(p, f) {
 		return false
@@ -66,9 +68,11 @@ func setPersonState(p *FieldPlanner, f crdt.Field, state shadow.PersonState, par
 	sh.Person, sh.PartnerHasOwn = state, partnerHasOwn
 }
 
-// reportUnknownPerson opens h as a hold with CodePersonUnknown. If the failed write was already that of
-// a substitute, it opens one that alerts, and that is not retried, since a retry would begin with the unknown
-// person again. It opens none, and returns false, if the binding wants an ordinary hold.
+// reportUnknownPerson opens h as a quiet hold with CodePersonUnknown. It opens no hold, and returns false, if the binding's
+// policy asks for an ordinary hold.
+//
+// If the version has that quiet hold already, then the failed write was the write of a substitute, such as the fallback user. The
+// new hold then alerts an operator. It is not retried, because a retry would begin with the unknown person again.
 func reportUnknownPerson(p *FieldPlanner, h model.Hold) (opened bool) {
 	if personPolicy(p, h.Field).Hold {
 		return false
@@ -82,8 +86,8 @@ func reportUnknownPerson(p *FieldPlanner, h model.Hold) (opened bool) {
 	return true
 }
 
-// RejectPerson handles a create or update that the system has rejected with fault, if the cause is a person. The
-// write must then be repeated, and leaves out that person.
+// RejectPerson handles a create or update that the system has rejected with fault, and reports whether the cause is a person. The
+// caller must then repeat the write, which leaves out that person.
 func RejectPerson(p *FieldPlanner, in *Intent, fault *model.Fault) (handled bool) {
 	if fault.Class != connectors.ClassInvalid || fault.Taken {
 		return false
@@ -91,7 +95,9 @@ func RejectPerson(p *FieldPlanner, in *Intent, fault *model.Fault) (handled bool
 	p = newPass(p)
 	onlyField := fault.Field == "" && in.Kind == connectors.WriteUpdate && in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
-		if _, named := w.Writes.Lookup(fault.Field); !isPerson(p, f) || isEmpty(w.Writes) || !named && !onlyField {
+		_, named := w.Writes.Lookup(fault.Field)
+		isBlamed := named || onlyField
+		if !isPerson(p, f) || isEmpty(w.Writes) || !isBlamed {
 			continue
 		}
 		if reportUnknownPerson(p, model.Hold{Field: f, Key: in.Key, Version: w.Version.ID, Message: fault.Message}) {
@@ -101,9 +107,10 @@ func RejectPerson(p *FieldPlanner, in *Intent, fault *model.Fault) (handled bool
 	return false
 }
 
-// planPerson plans a person field whose local value differs from the version in r, if that version is
-// an unknown person, or nobody. problem is the result of converting it. planned is false if the
-// rules for other fields apply.
+// planPerson plans a person field whose local value differs from the version in r. It handles two cases: the version names a
+// person whom the system does not know, or it names nobody. problem is the result of converting the version.
+//
+// planned is false if the ordinary rules for fields apply instead. ok is true if w is to be written.
 func planPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register, problem *model.Problem) (w FieldWrite, ok, planned bool) {
 	if hasValue(r, value.Null()) {
 		if unassignmentClears(p, f, observed, r) {
@@ -137,9 +144,11 @@ func planPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register
 
 // UnknownPerson describes a field for which the system does not know the received person.
 type UnknownPerson struct {
-	Policy  model.PersonPolicy
-	Empty   bool   // the local field is empty
-	Removed string // the local user whom the system removed when the agent wrote the person, or ""
+	Policy model.PersonPolicy
+	// Empty is true if the local field is empty.
+	Empty bool
+	// Removed is the local user whom the system removed when the agent wrote the unknown person, or "".
+	Removed string
 }
 
 // Decide returns the local user to write instead, or "" for nobody. write is false if the field stays
@@ -168,30 +177,35 @@ func unassignmentClears(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *
 
 // Unassignment describes a person field that is set here, and that another site has emptied.
 type Unassignment struct {
-	Fallback bool // the local person is the fallback user that the agent wrote
-	Kept     bool // the local person stayed when an earlier version arrived
-	Received bool // the agent wrote the local person
-	Seen     bool // the other site's users have seen the local person in their system
+	// Fallback is true if the local person is the fallback user that the agent wrote.
+	Fallback bool
+	// Kept is true if the local person stayed when an earlier version arrived.
+	Kept bool
+	// Received is true if the agent wrote the local person.
+	Received bool
+	// Seen is true if the other site's users have seen the local person in their system.
+	Seen bool
 }
 
 // Clears reports whether the local field is emptied too. A site's own person stays.
 func (u Unassignment) Clears() bool { return u.Fallback || !u.Kept && (u.Received || u.Seen) }
 
-// seenByAuthor reports whether the system in which r was made had the person of an earlier version. The
-// feed may have skipped the versions between the two, so a site that could not store a person sends its
-// unassignments with a base that has no origin.
+// seenByAuthor reports whether the system in which the unassignment r was made had shown the person of an earlier version.
+//
+// The feed may have skipped the versions between the earlier version and r. So a site that could not store a person signals that
+// fact: it sends its unassignments with a base that has no origin.
 func seenByAuthor(p *FieldPlanner, r *Register, version crdt.OpID) bool {
 	base := r.Op.Base
 	if version.IsZero() || version == base.Pred {
 		return !base.Pred.IsZero()
 	}
-	// Unless version has lost a conflict or is still in the outbox, the author of the next one had seen it.
+	// The author of the next version had seen version, unless version has lost a conflict or is still in the outbox.
 	concurrent := pendingEntry(p, version) != nil || conflictLostBy(p, r.Op.Key.Field, version) != nil
 	return !concurrent && !base.Origin.IsZero()
 }
 
-// keepPerson gives the shadow of f the version in r, and leaves the local value as it is. unknown means
-// that the system does not know the person of that version.
+// keepPerson gives the shadow of f the version in r, and leaves the local value as it is. unknown is true if the system does not
+// know the person of that version.
 func keepPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register, unknown bool) {
 	version := p.VersionOf(&r.Register)
 	sh := p.Shadow.Fields.Get(f)
@@ -208,7 +222,8 @@ func keepPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register
 // binding has no fallback.
 func planFallbackInCreate(p *FieldPlanner, f crdt.Field, r *Register, h *model.Hold, problem *model.Problem) FieldWrite {
 	user := personPolicy(p, f).Fallback
-	if user == "" || h.Version == r.Op.ID() && h.Code == model.CodeInvalid { // the system has rejected that user too
+	if user == "" || h.Version == r.Op.ID() && h.Code == model.CodeInvalid {
+		// The binding has no fallback user, or the system has rejected the fallback user too.
 		return FieldWrite{}
 	}
 	if !isUnknownPerson(h, r.Op.ID()) {
@@ -221,7 +236,7 @@ func planFallbackInCreate(p *FieldPlanner, f crdt.Field, r *Register, h *model.H
 	return writeInCreate(p, f, writes, r)
 }
 
-// confirmSubstitute notes in the shadow that the confirmed write w stood in for an unknown person, if it did.
+// confirmSubstitute handles the confirmed write w. If w wrote a substitute in place of an unknown person, the shadow notes that.
 func confirmSubstitute(p *FieldPlanner, f crdt.Field, w FieldWrite) {
 	if !isPerson(p, f) {
 		return
@@ -240,7 +255,7 @@ func confirmSubstitute(p *FieldPlanner, f crdt.Field, w FieldWrite) {
 	}
 }
 
-// captureOwnPerson stores an edit of a person field that is not sent.
+// captureOwnPerson gives the shadow of a person field an edit that is not sent. The local person then counts as this site's own.
 func captureOwnPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	if !isEmpty(observed) {
@@ -270,12 +285,13 @@ func personWasDropped(p *FieldPlanner, f crdt.Field, w FieldWrite, observed, wan
 	}
 	written, _ := p.Sys.Binding.Get(f, want)
 	val, problem := p.Sys.Binding.Get(f, observed)
-	return !written.IsNull() && !val.Equal(written) && (problem == nil && val.IsNull() || model.EqualTuple(observed, w.Before))
+	isEmptyOrUnchanged := problem == nil && val.IsNull() || model.EqualTuple(observed, w.Before)
+	return !written.IsNull() && !val.Equal(written) && isEmptyOrUnchanged
 }
 
-// holdDroppedPerson treats such a write as if the system had rejected it. Captured as an edit, it
-// would remove the person at every site. A person that a create dropped is first retried as an
-// update.
+// holdDroppedPerson treats a write for which personWasDropped is true as if the system had rejected it. If the empty field were
+// captured as an edit, it would remove the person at every site. A person that a create has dropped gets no hold yet, and is
+// first retried in an update.
 func holdDroppedPerson(p *FieldPlanner, in *Intent, f crdt.Field, observed model.Tuple) {
 	w := in.Fields.Get(f)
 	setSynced(p, f, observed, versionBefore(p, f, w))
@@ -307,11 +323,12 @@ func hasUnmappedPerson(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	})
 }
 
-// addressHidden reports whether f still has the same person, whose e-mail address the
-// system has stopped showing: the value differs, but the history has no new change.
+// addressHidden reports whether f still has the same person, whose e-mail address the system has stopped showing. The value then
+// differs from the shadow, but the history has no new change. Such a difference is not an edit.
 func addressHidden(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
-	if sh.Observed == "" || sh.Debounce != nil || p.RestoreAccepted || !p.HasHistory(locals) || !hasUnmappedPerson(p, f, observed) {
+	historyDecides := sh.Observed != "" && sh.Debounce == nil && !p.RestoreAccepted && p.HasHistory(locals)
+	if !historyDecides || !hasUnmappedPerson(p, f, observed) {
 		return false
 	}
 	marked := p.Shadow.HistoryID == ""
@@ -324,10 +341,11 @@ func addressHidden(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 			return false
 		}
 	}
-	// A history may leave out changes to hidden users, so the previous person must be absent too.
+	// A history may leave out a change to a hidden user. So the last change that it shows must have set the present value.
 	if last, ok := LastChange(p.Rec.History, locals); !marked || ok && !last.New.Equal(observed.Get(last.Field)) {
 		return false
 	}
-	_, held := fieldHold(p, f) // a held edit also differs without a new change
+	// A held edit also differs from the shadow without a new change.
+	_, held := fieldHold(p, f)
 	return !held
 }

@@ -45,8 +45,8 @@ type Planner struct {
 // Do adds an action.
 func (p *Planner) Do(a Action) { p.actions = append(p.actions, a) }
 
-// Finish ends a stage. It returns the stage's actions, and the IDs of the records whose facts those actions change. The error is
-// the first that a rule has met, such as [ErrFact]. The actions must not be applied then.
+// Finish ends a stage. It returns the stage's actions, and the IDs of the records whose facts these actions change. err is the
+// first error that a rule has met, such as [ErrFact]. After an error, the actions must not be applied.
 func (p *Planner) Finish() (actions []Action, edited []crdt.RecordID, err error) {
 	actions, edited = p.actions, p.edited
 	p.actions, p.edited, p.draft = nil, nil, nil
@@ -66,13 +66,13 @@ func (p *Planner) IsShared(id crdt.RecordID) bool {
 	return !p.DesiredID(p.KeyOf(id, crdt.FieldLifecycle)).IsZero()
 }
 
-// IsMerged reports whether a shared record is merged into another.
+// IsMerged reports whether a shared record is merged into another shared record.
 func (p *Planner) IsMerged(id crdt.RecordID) bool {
 	target, _ := p.Registers(p.KeyOf(id, "")).MergeTarget(p.Keys(), p.Pact)
 	return !target.IsZero()
 }
 
-// SharingEnd returns the result of [Env.SharingEnd] for key's record or entry.
+// SharingEnd returns the op that ended the sharing of key's record or entry, or nil; see [Env.SharingEnd].
 func (p *Planner) SharingEnd(key crdt.Key, except string) *crdt.Op {
 	return p.Env.SharingEnd(p.Keys(), p.Registers(key), except)
 }
@@ -94,7 +94,7 @@ func (p *Planner) Keys() *keyring.Keyring {
 // Open returns the value of op; see [keyring.Keyring.Open].
 func (p *Planner) Open(op *crdt.Op) (value.Value, error) { return p.Keys().Open(op) }
 
-// Readable returns the result of [Env.ReadableValue].
+// Readable returns the value of r. It reports false if the register is unwritten, cannot be opened, or violates the pact.
 func (p *Planner) Readable(r *crdt.Register) (value.Value, bool) {
 	return p.ReadableValue(p.Keys(), p.Pact, r)
 }
@@ -105,7 +105,8 @@ func Prevails(p *FieldPlanner, r *crdt.Register) bool {
 	return ok && RankOf(p.Pact, r.Op.Key, v) == RankPrevails
 }
 
-// LacksKeys reports whether the encryption key is missing for a register of a record that [Env.AffectsSync].
+// LacksKeys reports whether the agent lacks the encryption key for one of a record's registers. Only the registers for which
+// [Env.AffectsSync] is true count.
 func (p *Planner) LacksKeys(id crdt.RecordID) bool {
 	r := p.Registers(p.KeyOf(id, ""))
 	return p.KeyWaits.GetAll() > 0 && slices.ContainsFunc(r.Received.Fields(p.AffectsSync), func(f crdt.Field) bool {
@@ -113,12 +114,13 @@ func (p *Planner) LacksKeys(id crdt.RecordID) bool {
 	})
 }
 
-// LocalID returns the ID that follows from the key of the local record. The record has its holds under it while it is unlinked.
+// LocalID returns the record ID that follows from the key of the local record. While the record is unlinked, its holds are stored
+// under this ID.
 func (p *Planner) LocalID() crdt.RecordID {
 	return p.DeriveRecordID(p.System, p.Rec.Key, p.ErasedAs[p.Rec.Key])
 }
 
-// EntryID returns the result of [Env.DeriveEntryID].
+// EntryID returns the ID that follows from the key of a local comment, worklog or file; see [Env.DeriveEntryID].
 func (p *Planner) EntryID(key connectors.Key, collection connectors.Collection, entry string) crdt.RecordID {
 	return p.DeriveEntryID(p.System, key, collection, entry, p.ErasedAs[key])
 }

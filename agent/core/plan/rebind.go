@@ -11,9 +11,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Rebind compares a record again if it was last synced under another binding revision,
-// because its local values may now map to different pact values. It emits ops only for those
-// fields, and never for one whose rule is unchanged.
+// This file handles a record that is read for the first time after an administrator has changed the binding.
+
+// Rebind compares a record again if it was last synced under another revision of the binding, because its local values may now
+// map to different pact values. It emits ops only for the fields that now map differently, and never for a field whose rule is
+// unchanged. in is the record's open write, or nil.
 func Rebind(p *FieldPlanner, in *Intent) {
 	revision := p.Sys.Binding.Revision()
 	if p.Shadow.Binding == revision {
@@ -24,13 +26,15 @@ func Rebind(p *FieldPlanner, in *Intent) {
 	next := p.EditShadow()
 	next.Binding, next.Rules = revision, model.RuleDigests(p.BindingOf(p.System))
 	for _, h := range p.Record(p.Shadow.ID).Holds.Open {
-		if p.IsUnbound(p.System, h.Field) && !strings.HasPrefix(h.Code, model.BrakePrefix) { // nothing else could close it
+		if p.IsUnbound(p.System, h.Field) && !strings.HasPrefix(h.Code, model.BrakePrefix) {
+			// The binding no longer maps the field, so no other rule would close its hold.
 			closeFieldHold(p, h.Field)
 		}
 	}
 	for _, f := range p.Sys.Binding.Fields() {
 		if isWriting(in, f) {
-			continue // left to the write's confirmation and the next read
+			// The field is left to the confirmation of the write, and to the next read.
+			continue
 		}
 		closeMappingHold(p, f)
 		if known {
@@ -47,7 +51,8 @@ func (e *Env) IsUnbound(system string, f crdt.Field) bool {
 		!slices.ContainsFunc(b.Collections(), func(r model.CollectionRule) bool { return isOf(r.Field()) })
 }
 
-// hasNewRule reports whether the digest of the rule for f is missing from oldRules.
+// hasNewRule reports whether the rule for f has changed. oldRules has the concatenated digests of the rules under which the
+// record was last synced. The shadow must already have the digests of the new rules.
 func hasNewRule(p *FieldPlanner, f crdt.Field, oldRules string) bool {
 	const size = model.RuleDigestBytes
 	i := slices.Index(p.BindingOf(p.System).Fields(), ruleOf(f))
@@ -62,8 +67,8 @@ func hasNewRule(p *FieldPlanner, f crdt.Field, oldRules string) bool {
 	return true
 }
 
-// closeMappingHold closes a field's hold that the new binding may fix. If it does not, the hold
-// opens again. Holds of brakes stay until an operator resolves them.
+// closeMappingHold closes a field's hold that the new binding may fix. If the cause remains, the hold opens again. The hold of a
+// brake stays until an operator resolves it.
 func closeMappingHold(p *FieldPlanner, f crdt.Field) {
 	h, ok := fieldHold(p, f)
 	if !ok || h.Outgoing && !strings.HasPrefix(h.Code, "value.") {
@@ -75,14 +80,15 @@ func closeMappingHold(p *FieldPlanner, f crdt.Field) {
 	}
 }
 
-// remapField maps a field's shadow with the new binding. If the field has a new rule, and the result
-// differs from the shared version, it emits an edit.
+// remapField converts the local values in a field's shadow with the new binding. newRule is true if the field's rule has changed.
+// If it has, and the result differs from the shared version, applyNewRule decides what happens.
 func remapField(p *FieldPlanner, f crdt.Field, newRule bool) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	observed, complete := sh.Observed.Tuple().Only(b.Locals(f))
 	if sh.Observed == "" || !complete { // the rule now reads other local fields
 		if sh.Observed != "" && !followRename(p, f) {
-			setShadow(p, f, shadow.Field{}) // forces an initial sync
+			// Without a shadow, the field goes through initial sync.
+			setShadow(p, f, shadow.Field{})
 		}
 		return
 	}
@@ -90,28 +96,34 @@ func remapField(p *FieldPlanner, f crdt.Field, newRule bool) {
 		return // counters are not transformed by bindings
 	}
 	want := desiredRegister(p, f)
-	if want.IsZero() && (!sendsField(p, f) || isSystemDefault(p, f) && (isBackfill(p) || !isPairAwaited(p, f, observed))) {
+	if want.IsZero() && staysUnsent(p, f, observed) {
 		return
 	}
 	wanted, ok := want.readable()
 	if want.Op.ID() != sh.Version.ID || !ok && !want.IsZero() {
-		return // another version is pending anyway, or this one is unreadable
+		// The pact has another version than the shadow anyway, or its version is unreadable.
+		return
 	}
 	val, problem := p.Sys.Binding.Get(f, observed)
 	if newRule && sh.PartnerHasOwn && sh.Person != shadow.PersonShared {
-		if sh.Person == shadow.PersonFallback || isEmpty(observed) { // the new rule may find the pact's person, so Update writes it again
+		if sh.Person == shadow.PersonFallback || isEmpty(observed) {
+			// The new rule may find a local user for the pact's person, so Update writes that person again.
 			editField(p, f).Version = shadow.Version{}
 		}
 		return
 	}
-	if problem != nil && problem.UnknownPerson || sh.Person != shadow.PersonShared && (problem != nil || val.IsNull()) {
-		return // it concerns only this site, or is a person that the agent wrote and whose address is hidden
+	if problem != nil && problem.UnknownPerson {
+		return // the person concerns only this site
+	}
+	if sh.Person != shadow.PersonShared && (problem != nil || val.IsNull()) {
+		return // the person is this site's own, or the agent wrote the person and the address is hidden
 	}
 	if problem != nil && problem.Code == model.CodeRefUnresolved {
 		return // not caused by the binding
 	}
 	if problem != nil {
-		openFieldHold(p, model.Hold{ // with the version, since there is no local edit to revert
+		// The hold has the version, because there is no local edit that a user could revert.
+		openFieldHold(p, model.Hold{
 			Field: f, Code: problem.Code, Message: problem.Message,
 			Outgoing: true, Quiet: problem.Keep, Version: sh.Version.ID, Value: problem.Value,
 		})
@@ -122,10 +134,19 @@ func remapField(p *FieldPlanner, f crdt.Field, newRule bool) {
 	}
 }
 
-// applyNewRule handles a field whose local values now convert to val, although they were synced as wanted.
+// staysUnsent reports whether a field that the pact has no value for is still not sent under the new binding. A default that the
+// system gave to a copy is sent only if another system awaits it as a paired value, and the record is not from a backfill.
+func staysUnsent(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
+	return !sendsField(p, f) || isSystemDefault(p, f) && (isBackfill(p) || !isPairAwaited(p, f, observed))
+}
+
+// applyNewRule handles a field whose local values now convert to val, although they were synced as the pact value wanted.
+// Nothing happens if the local values still fit wanted. Otherwise val is sent as an edit. If the binding does not send the
+// field, wanted is written again instead.
 func applyNewRule(p *FieldPlanner, f crdt.Field, observed model.Tuple, val, wanted value.Value) {
 	if rewritesPair(p, f, observed, wanted) {
-		setSynced(p, f, observed, shadow.Version{}) // Update writes it
+		// Without a version in the shadow, Update writes the pact's value again.
+		setSynced(p, f, observed, shadow.Version{})
 		return
 	}
 	stays := isOwnValue(p, f, wanted) || standsFor(p, f, observed, wanted) || needsNoWrite(p, f, wanted, observed) ||
@@ -134,12 +155,14 @@ func applyNewRule(p *FieldPlanner, f crdt.Field, observed model.Tuple, val, want
 		return
 	}
 	if !p.Sys.Binding.Sends(f) {
-		setSynced(p, f, observed, shadow.Version{}) // Update writes it
+		// Without a version in the shadow, Update writes the pact's value again.
+		setSynced(p, f, observed, shadow.Version{})
 		return
 	}
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Unshared != "" || !sendsField(p, f) {
-		return // it was decided not to send this value
+		// An earlier read has decided not to send this value, or another sync has written it.
+		return
 	}
 	emitEdit(p, f, observed, val, editBase{version: sh.Version}, EditTime{Class: crdt.EvidencePoll})
 }

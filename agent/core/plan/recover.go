@@ -11,9 +11,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// recoverField decides whether a field whose shadow was lost with the store is outdated or was
-// edited, and captures the edit. It returns false if the shadow was not lost, or neither the
-// shadow digest nor the history has evidence.
+// This file rebuilds the shadows of fields after the agent's store was lost, or restored from a backup. It starts at
+// recoverField.
+//
+// Without a shadow, a local value that differs from the pact may be a user's edit, which must be sent. It may also be merely
+// outdated, and must then be overwritten. The evidence is the record's shadow digest and the system's history.
+
+// recoverField decides whether a field whose shadow was lost is outdated or was edited, and captures the edit. val is the pact
+// value of the local values observed, and want is the pact's current version. recoverField returns false if the shadow was not
+// lost, or if neither the shadow digest nor the history has evidence.
 func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
 	if !p.IsRebuilding() {
 		return false
@@ -21,8 +27,10 @@ func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value
 	saved := p.ShadowDigest()
 	was, known := saved.Field(f)
 	if was.Stamp > want.Op.Stamp {
-		return false // the hub refused or lost that version
+		// The shadow digest names a newer version than the pact has, so the hub has refused or lost that version.
+		return false
 	}
+	// From here on, known is true if there is evidence, and sawWant is true if the record has had the pact's current version.
 	edited := known && !was.HasValues(shadow.ValuesOf(observed))
 	sawWant := known && was.HasVersion(&want.Op)
 	if locals := p.Locals(f); p.HasHistory(locals) {
@@ -37,7 +45,8 @@ func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value
 			edited = false // the system respelled the element; no user changed it
 		}
 		for i := range h.later {
-			// The state at the shadow digest is known by its version, not by its value.
+			// Check whether the field had the pact's value before each change. The state at the time of the shadow digest is
+			// skipped, because the digest names its version, which is better evidence than its value.
 			if i > 0 || h.wrote || !known {
 				sawWant = sawWant || mapsTo(p, f, InitialValues(h.later[i:], locals, observed), want)
 			}
@@ -49,7 +58,8 @@ func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value
 	if !known && p.Sys.Capabilities.Table && recoverColumn(p, f, observed, val, want, when) {
 		return true
 	}
-	if !known && saved.Positional && !want.IsZero() && !prevails(p, f, observed) { // it is an older version or an edit of one
+	if !known && saved.Positional && !want.IsZero() && !prevails(p, f, observed) {
+		// The table's position says nothing about the field, so the value is an older version, or an edit of an older version.
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedOwnAccount)
 		return true
 	}
@@ -66,8 +76,11 @@ func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value
 	return true
 }
 
-// recoverColumn is recoverField for a row that nothing is known about, as when the lost store has not published its link. Its value
-// may be a user's edit of the pact's version, so it is never taken for a default. It reports false if the row cannot have had that version.
+// recoverColumn is recoverField for a row that nothing is known about, as when the lost store had not published the row's link.
+// The column's value may be a user's edit of the pact's version, so it is never taken for a default. If the row began with the
+// pact's version, the value is sent as an edit. If that is uncertain, the field is held.
+//
+// recoverColumn reports false if the row cannot have had the pact's version, or already has its value.
 func recoverColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
 	if want.IsZero() || !p.Sys.Binding.Receives(f) || f.IsPart() {
 		return false
@@ -78,7 +91,8 @@ func recoverColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val valu
 		return false
 	case want.Op.Author == life.Op.Author && want.Op.Seq < life.Op.Seq && want.Op.Base == (crdt.Base{}): // the row began with this version
 		emitEditOver(p, f, observed, val, want, when)
-	case p.ShadowDigest().Positional && want.Op.Stamp.Millis()+p.Self.AheadMillis > p.Recovery.GetLastMark(): // it is newer than the last write
+	case p.ShadowDigest().Positional && want.Op.Stamp.Millis()+p.Self.AheadMillis > p.Recovery.GetLastMark():
+		// The pact's version is newer than the agent's last write to the table.
 		return false
 	default:
 		setShadow(p, f, shadow.Field{Version: p.VersionOf(&want.Register)})
@@ -94,15 +108,16 @@ func isHeldByRecovery(p *FieldPlanner, f crdt.Field) bool {
 	return h.Code == model.CodeUnrecognized && p.Shadow.Field(f).Observed == ""
 }
 
-// isUntouchedCopy reports whether the agent has created a record, and nobody has changed it since. That shows without a
-// history, and although the store was lost before it published the record's first shadow digest.
+// isUntouchedCopy reports whether the agent has created a record, and nobody has changed it since. The test needs no history. It
+// also works if the store was lost before the agent published the record's first shadow digest.
 func isUntouchedCopy(rec *connectors.Record) bool {
 	return rec.CreatedBy.Self && !rec.Created.IsZero() && rec.Updated.Equal(rec.Created)
 }
 
-// recoverUnresolved is recoverField for a value with a reference that cannot be resolved yet. The read
-// that resolves it no longer rebuilds the shadow, and would choose one side as in an initial sync. So
-// the shadow is set such that the value then counts as an edit.
+// recoverUnresolved is recoverField for a value with a reference that cannot be resolved yet.
+//
+// The later read that resolves the reference no longer rebuilds the shadow, and would choose one side as in an initial sync. So
+// recoverUnresolved sets the shadow such that the value then counts as an edit, unless the evidence shows that nobody edited it.
 func recoverUnresolved(p *FieldPlanner, f crdt.Field, observed model.Tuple, problem *model.Problem) {
 	saved := p.ShadowDigest()
 	want := desiredRegister(p, f)
@@ -118,8 +133,9 @@ func recoverUnresolved(p *FieldPlanner, f crdt.Field, observed model.Tuple, prob
 	holdUnmappableEdit(p, f, problem)
 }
 
-// markAsUnbasedEdit gives a field with an unresolved reference an empty shadow. Once it is resolved, the
-// value is an edit that conflicts with the pact's. Without a shadow, initial sync would discard one of them.
+// markAsUnbasedEdit gives a field with an unresolved reference a shadow with empty values and no version. Once the reference is
+// resolved, the local value is an edit that conflicts with the pact's value. Without a shadow, initial sync would discard one of
+// the two values.
 func markAsUnbasedEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if f.IsPart() {
 		return
@@ -131,9 +147,10 @@ func markAsUnbasedEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	setSynced(p, f, empty, shadow.Version{})
 }
 
-// restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
-// value of want, Update then writes that. If it has this agent's losing edit of an open
-// conflict, the pact's conflict policy applies to that edit again.
+// restoreShadowField rebuilds the shadow of a field that no user has edited. was is the field's part of the shadow digest.
+//
+// Unless the field already has the version want, Update then writes that version. If the field has this agent's losing edit of an
+// open conflict, the pact's conflict policy applies to that edit again.
 func restoreShadowField(p *FieldPlanner, f crdt.Field, observed model.Tuple, was model.ShadowDigestField, want *Register) {
 	if !was.HasValues(shadow.ValuesOf(observed)) {
 		var why shadow.Unshared
@@ -144,14 +161,16 @@ func restoreShadowField(p *FieldPlanner, f crdt.Field, observed model.Tuple, was
 		closeHoldIfReverted(p, f)
 		return
 	}
-	if want.IsZero() && writtenByAgent(p, f) { // the default of a record that the agent has created was never sent
+	if want.IsZero() && writtenByAgent(p, f) {
+		// The value is a default in a record that the agent has created, and was never sent.
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedDefault)
 		closeHoldIfReverted(p, f)
 		return
 	}
 	if was.HasVersion(&want.Op) {
 		adoptRegister(p, f, observed, want)
-		if isPerson(p, f) { // the values differ, or there would be nothing to recover
+		if isPerson(p, f) {
+			// The local person differs from the pact's person, or there would be nothing to recover.
 			setPersonState(p, f, shadow.PersonKept, true)
 		}
 		closeHoldIfReverted(p, f)
@@ -170,9 +189,11 @@ func restoreShadowField(p *FieldPlanner, f crdt.Field, observed model.Tuple, was
 	closeHoldIfReverted(p, f)
 }
 
-// ReplayForgottenWrites updates the shadow with own writes that the history shows and this store
-// does not know. The hub cannot detect a stale store if the agent only applied changes after the
-// copy was taken. Without this, a user who set a field back would look like no change at all.
+// ReplayForgottenWrites updates the shadow with the agent's own writes that the history shows, but the store does not know. open
+// is the record's open write, or nil.
+//
+// Such writes exist if the store was restored from a backup. The hub cannot detect that if the agent has only applied changes
+// since the backup was taken. Without the replay, the edit of a user who set a field back would look like no change at all.
 func ReplayForgottenWrites(p *FieldPlanner, open *Intent) {
 	if p.RestoreAccepted || len(p.Rec.History) == 0 || LastMark(p.Rec.History) == p.Shadow.HistoryID {
 		return
@@ -181,7 +202,8 @@ func ReplayForgottenWrites(p *FieldPlanner, open *Intent) {
 	for _, f := range p.Sys.Binding.Fields() {
 		locals, sh := p.Locals(f), p.Shadow.Fields.Get(f)
 		observed, complete := model.TupleOf(p.Rec.Fields, locals)
-		if sh.Observed == "" || !complete || isWriting(open, f) || !KindOf(p.Pact, f).Versioned() || !p.HasHistory(locals) {
+		isComparable := sh.Observed != "" && complete
+		if !isComparable || isWriting(open, f) || !KindOf(p.Pact, f).Versioned() || !p.HasHistory(locals) {
 			continue
 		}
 		h := historySince(p, locals, p.Shadow.HistoryID)
@@ -197,8 +219,8 @@ func ReplayForgottenWrites(p *FieldPlanner, open *Intent) {
 	}
 }
 
-// IsOwnWrite reports whether the history shows that the agent set locals, and that they have at most been
-// normalized since.
+// IsOwnWrite reports whether the history shows that the agent has set the local fields locals, and that their values have at most
+// been normalized since.
 func IsOwnWrite(p *FieldPlanner, locals []string) bool {
 	h := historySince(p, locals, "")
 	return h.wrote && !h.edited && !h.replaced
@@ -206,14 +228,18 @@ func IsOwnWrite(p *FieldPlanner, locals []string) bool {
 
 // fieldHistory summarizes the history of one field.
 type fieldHistory struct {
-	wrote   bool // the agent's account set the field
-	created bool // it did so only by creating the record
+	// wrote is true if the agent's account has set the field.
+	wrote bool
+	// created is true if the agent's account did so only by creating the record.
+	created bool
+	// wroteAt is the time of the agent's last write.
 	wroteAt time.Time
 	// later holds the changes after that write, or all changes if there was none.
 	later []connectors.Change
-	// edited is set if one of them is more than a normalization, or an automation's change that is not shared.
+	// edited is true if a change in later counts as an edit. After the agent's write, an automation's change does not count if it
+	// only normalizes the value, or if the system does not share the changes of automations.
 	edited bool
-	// replaced is set if one of them is more than a normalization.
+	// replaced is true if a change in later is more than a normalization.
 	replaced bool
 }
 
@@ -239,9 +265,9 @@ func historySince(p *FieldPlanner, locals []string, mark string) fieldHistory {
 	return h
 }
 
-// ForgetRecreatedFields drops the shadow of each field whose local field was added to the system
-// since the record was last read. The field then goes through initial sync, so a column that is
-// dropped and added again clears nothing elsewhere. dropped reports that there may have been such a field.
+// ForgetRecreatedFields drops the shadow of each field whose local field was added to the system since the record was last read.
+// The field then goes through initial sync. So a column that is dropped and added again does not clear the values at other sites.
+// dropped is true if there may have been such a field.
 func ForgetRecreatedFields(p *FieldPlanner) (dropped bool) {
 	known, newest := p.Shadow.FieldSerial, 0
 	for _, serial := range p.Rec.FieldSerials { // in any order
@@ -265,9 +291,10 @@ func ForgetRecreatedFields(p *FieldPlanner) (dropped bool) {
 	return true
 }
 
-// ForgetStale drops the field shadows of a record after the store was restored from a backup. A
-// counter keeps its number if the record has not changed, and otherwise its version, which
-// releasing its hold requires.
+// ForgetStale drops the field shadows of a record after the store was restored from a backup.
+//
+// Counters are an exception. A counter keeps its whole shadow if the record has not changed. Otherwise it keeps only its version,
+// which is needed to release its hold.
 func ForgetStale(p *FieldPlanner) {
 	p = newPass(p)
 	for f, sh := range p.Shadow.Fields.All() {

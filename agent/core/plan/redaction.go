@@ -10,10 +10,14 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file tells an edit that takes something out of a text, such as a password in a comment, from an edit that corrects the
+// text. No system reports why a user edited a text, so [CompareTexts] decides by the words that the edit removed and added. A
+// mask is a placeholder for removed words, such as "****" or "[removed]".
+
 // TextLoss is how much an edit takes out of a text.
 type TextLoss uint8
 
-// The values of Loss, in ascending order.
+// The values of TextLoss, in ascending order.
 const (
 	// TextCorrected means that words were added, respelled or reworded.
 	TextCorrected TextLoss = iota
@@ -27,29 +31,36 @@ const (
 // TextEdit describes the difference between two versions of a text.
 type TextEdit struct {
 	Loss TextLoss
-	// Adds means that the new version has words of its own, apart from masks.
+	// Adds is true if the new version has words that the old version lacks. Masks do not count as words.
 	Adds bool
 }
 
 const (
-	minCutRunes     = 7   // of the words that an edit removes without adding any
-	minCutWords     = 8   // by which a rewording shortens a text
-	maxInspected    = 256 // lost or gained words; of more, none counts as respelled
-	maxRespelled    = 64  // bytes of a word
-	credentialReach = 3   // words from a credential's name to its value
-	assignmentReach = 9   // likewise, if "is" or a colon precedes the value
+	// minCutRunes is how many characters make a cut, if an edit removes words without adding any.
+	minCutRunes = 7
+	// minCutWords is by how many words a rewording must shorten a text to be a cut.
+	minCutWords = 8
+	// maxInspected limits the search for respelled words. If an edit loses or gains more words, no word counts as respelled.
+	maxInspected = 256
+	// maxRespelled is the length in bytes of the longest word that can count as respelled.
+	maxRespelled = 64
+	// credentialReach is how many words after a name such as "password" the credential's value is looked for.
+	credentialReach = 3
+	// assignmentReach replaces credentialReach if "is" or a colon precedes the value.
+	assignmentReach = 9
 )
 
 var (
 	wordPattern = regexp.MustCompile(`[\pL\pN\pM]+(?:[-@$&!#%^+_.'’]+[\pL\pN\pM]+)*`)
-	// In these scripts, no spaces separate the words.
+	// unspaced matches a character of the scripts in which no spaces separate the words.
 	unspaced = regexp.MustCompile(`[\p{Han}\p{Hiragana}\p{Katakana}\p{Thai}]`)
-	// Three asterisks without escapes are markup.
+	// maskPattern matches a mask. Three asterisks without escapes are markup, and not a mask.
 	maskPattern = regexp.MustCompile(`(?i)[▇█]|(?:\\\*){3,}|\*{4,}|•{3,}|\bx{3,64}\b|\d+x{4,}\d*|x{4,}\d+|\bredacted(?:\.txt)?\b|[\[(<](?:removed|deleted|hidden|censored)\\?[\])>]`)
-	// credentialName matches a word that may introduce a credential, and assignment the text before its value.
+	// credentialName matches a word that may introduce a credential.
 	credentialName = regexp.MustCompile(`(?i)(?:^|[-_.])(?:` + credentialNames + `|pass|login|key|credentials?)$`)
-	assignment     = regexp.MustCompile(`(?i)(?:^|[^\pL])(?:` + credentialNames + `)(?:[^\pL\pN.!?][^.!?\n]*)?(?:[:=]|\s(?:is|was|ist|lautet|est|es)\s)[^\pL\pN]*$`)
-	// In a text about signing in, any word may be the password.
+	// assignment matches the text from a credential's name up to its value, such as "password is ".
+	assignment = regexp.MustCompile(`(?i)(?:^|[^\pL])(?:` + credentialNames + `)(?:[^\pL\pN.!?][^.!?\n]*)?(?:[:=]|\s(?:is|was|ist|lautet|est|es)\s)[^\pL\pN]*$`)
+	// loginHint matches a text about signing in. In such a text, any word may be the password.
 	loginHint  = regexp.MustCompile(`(?i)\b(?:` + credentialNames + `|credentials?|(?:log|sign)[- ]?(?:in|on))\b`)
 	cardNumber = regexp.MustCompile(`\b[3-6]\d{3}(?:[ -]?\d){11,12}\b`)
 )
@@ -60,8 +71,10 @@ const credentialNames = `password|passwd|passphrase|passcode|pwd?|pin|token|secr
 type word struct {
 	text string
 	key  string // its letters and digits, in lower case
-	// named means that it closely follows the name of a credential, and assigned that it is its value.
-	named, assigned bool
+	// named is true if the word closely follows the name of a credential.
+	named bool
+	// assigned is true if the word is given as the value of a credential, as in "password: hunter2".
+	assigned bool
 }
 
 // CompareTexts classifies the edit from before to after, which are CommonMark or plain text. It ignores case,
@@ -88,6 +101,7 @@ func CompareTexts(before, after string) TextEdit {
 	return edit
 }
 
+// countMarks counts the block characters with which text is blacked out.
 func countMarks(text string) int { return strings.Count(text, "▇") + strings.Count(text, "█") }
 
 // isCut reports whether replacing the words gone by the words added is more than a rewording of a text
@@ -98,8 +112,11 @@ func isCut(gone, added []word, total int) bool {
 		runes += utf8.RuneCountInString(w.text)
 	}
 	replaced := func(is func(word) bool) bool { return !slices.ContainsFunc(gone, is) || slices.ContainsFunc(added, is) }
-	return !replaced(word.isNumber) || !replaced(word.isAddress) || len(added) == 0 && runes >= minCutRunes ||
-		len(gone)-len(added) >= minCutWords || len(gone) > 2 && 3*len(gone) > 2*total
+	lostIdentifier := !replaced(word.isNumber) || !replaced(word.isAddress)
+	onlyRemoved := len(added) == 0 && runes >= minCutRunes
+	muchShorter := len(gone)-len(added) >= minCutWords
+	mostlyGone := len(gone) > 2 && 3*len(gone) > 2*total
+	return lostIdentifier || onlyRemoved || muchShorter || mostlyGone
 }
 
 // splitWords returns the words of a text, without its masks.
@@ -189,5 +206,7 @@ func (w word) isCredential() bool {
 	_, size := utf8.DecodeRuneInString(w.text)
 	unusual := strings.ContainsFunc(w.text[size:], unicode.IsUpper) || strings.ContainsAny(w.text, "@$&!#%^")
 	mixed := w.has(unicode.IsDigit) && w.has(unicode.IsLower) && !strings.Contains(w.text, ".")
-	return w.assigned || w.named && (w.isNumber() || unusual && w.has(unicode.IsLower)) || mixed && (unusual || w.has(unicode.IsUpper)) && len(w.text) >= 8
+	followsName := w.named && (w.isNumber() || unusual && w.has(unicode.IsLower))
+	looksLikePassword := mixed && (unusual || w.has(unicode.IsUpper)) && len(w.text) >= 8
+	return w.assigned || followsName || looksLikePassword
 }

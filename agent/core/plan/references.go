@@ -12,6 +12,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file handles fields that refer to other records, such as the parent of a subtask or the customer of an order. The record
+// that has the field is the referrer, and the record that the field names is the target.
+//
+// A reference is a local key in a system, and a record ID in the pact. refBinding translates between the two forms, so the other
+// rules treat a reference like any value. If the target is not linked yet, the field is held and waits for the target.
+
 // Place is a record in one of the agent's systems. Its item is a model.RecordItem for a shared
 // record, or a model.KeyItem for a local one.
 type Place struct {
@@ -39,11 +45,13 @@ func (p Place) Describe(typ crdt.Type) string {
 	return fmt.Sprintf("the %s with key %s in system %s", typ, p.Item.Name, p.System)
 }
 
-// MappedRef is a reference that a binding maps. ref is field, or a part of its items.
+// MappedRef is a reference that a binding maps. Field is the pact's field, and Ref is the reference in it. The two are the same,
+// unless the reference is a part of the field's items, such as the product in an order line.
 type MappedRef struct{ Field, Ref *pact.Field }
 
 // MappedRefs returns the references of p.Record that a system maps, in the order of the pact's fields.
 func MappedRefs(e *Env, p *pact.Pact, system string) (all []MappedRef) {
+	// withoutRefs caches the last pact that was found to have no references at all.
 	if e.withoutRefs == p {
 		return nil
 	}
@@ -76,21 +84,23 @@ func TargetSystem(e *Env, p *pact.Pact, system string, ref *pact.Field) string {
 	return system
 }
 
-// IsEssential reports whether the record is unusable without the target. One reference in an item
-// would hold all items.
+// IsEssential reports whether the record is unusable without the target. That is true of a required reference. It is also true of
+// a reference in an item, because one missing target holds all items of the field.
 func (r MappedRef) IsEssential() bool { return r.Ref.Required || r.Ref != r.Field }
 
 // IsOrdered reports whether the target of a reference of p.Record is created before the referring
 // record, and deleted after it.
 func IsOrdered(p *pact.Pact, ref *pact.Field) bool { return ref.Required || p.Precedes(p.Target(ref)) }
 
-// IsParent reports whether ref, a reference of p.Record, is the parent of a ticket. A parent is shared and created before its
-// children if it is on its way, because a tracker may choose the type of a copy by its parent, and be unable to change it later.
+// IsParent reports whether ref, a reference of p.Record, is the parent of a ticket.
+//
+// A parent that is about to be synced is shared and created before its children. A tracker may choose the type of a copy by its
+// parent, and may be unable to change the type later.
 func IsParent(p *pact.Pact, ref *pact.Field) bool {
 	return p.Record == "ticket" && ref.Name == model.Parent && ref.Type == pact.TypeRef && p.Target(ref) == p.Record && !ref.Required
 }
 
-// ValuesIn returns the references r in v, a value of its field or one element of a set.
+// ValuesIn returns the values of the reference r in v, without nulls. v is a value of r.Field, or one element of a set.
 func (r MappedRef) ValuesIn(v value.Value) (refs []value.Value) {
 	if v.Kind() != value.KindList {
 		refs = append(refs, v)
@@ -131,12 +141,12 @@ func (b *refBinding) refersTo(f crdt.Field, ref *pact.Field, key connectors.Key,
 	return slices.ContainsFunc(MappedRef{field, ref}.ValuesIn(current), func(v value.Value) bool { return v.AsText() == string(key) })
 }
 
-// A resolver returns the translation of v, a value of the reference ref to a record in system. If
-// there is none, it returns the missing target.
+// A resolver translates v, a value of the reference ref to a record in system. If v has no translation, the resolver returns the
+// missing target.
 type resolver func(ref *pact.Field, system string, v value.Value) (out value.Value, missing *missingTarget)
 
-// translate returns v, a value of f, with each reference replaced by the result of resolve, and the
-// first one that is unresolved, if any. A part of an item that the binding does not map stays as it is.
+// translate returns v, a value of f, with each reference replaced by the result of resolve. missing is the first reference that
+// is unresolved, or nil. A part of an item that the binding does not map stays as it is.
 func (b *refBinding) translate(f crdt.Field, v value.Value, resolve resolver) (out value.Value, missing *missingTarget) {
 	at := slices.IndexFunc(b.refs, func(r MappedRef) bool { return r.Field.Name == f })
 	if at < 0 || v.IsNull() {
@@ -179,8 +189,8 @@ func (b *refBinding) Merge(f crdt.Field, had value.Value, before, after model.Tu
 	return b.Get(f, after)
 }
 
-// ForeignKey is a mapped field that holds the primary key of a row in System. As a target, that row is named by the
-// natural ID of its key, in place of a record ID. Package links has the rules for sharing and creating.
+// ForeignKey is a mapped field that holds the primary key of a row in System. The target row is named by the natural ID of its
+// primary key (see [Env.NaturalID]), in place of a record ID. Package links has the rules for sharing and creating such rows.
 type ForeignKey struct {
 	Field  *pact.Field
 	System string
@@ -201,7 +211,8 @@ func ForeignKeys(e *Env, system string) (all []ForeignKey) {
 	return all
 }
 
-// LocalTarget returns the natural ID of the row that k names in the local values of a row of system.
+// LocalTarget returns the natural ID of the row that the foreign key names. local has the values of the referring row in system.
+// ok is false if the key is null or cannot be converted.
 func (k ForeignKey) LocalTarget(e *Env, system string, local map[string]value.Value) (natural crdt.RecordID, ok bool) {
 	v, ok := model.PactValue(e.BindingOf(system), k.Field.Name, local)
 	if !ok || v.IsNull() {
@@ -212,17 +223,19 @@ func (k ForeignKey) LocalTarget(e *Env, system string, local map[string]value.Va
 
 // Target is what a reference to a [Place] resolves to.
 type Target struct {
-	// ID is the shared record, or zero if a local one is not shared. For a merged one, it is the merge target.
+	// ID is the shared record, or zero if the local record is not shared. For a merged record, it is the record that it was
+	// merged into.
 	ID crdt.RecordID
-	// Key is the local record, or "" if a shared one does not exist here.
+	// Key is the local record, or "" if the shared record does not exist in this system.
 	Key connectors.Key
-	// Unshared means that the local record is out of scope or restricted. A partner cannot add a reference to it, because a system
-	// shows that on the target too, and may copy values from it.
+	// Unshared is true if the local record is out of scope or restricted. A partner cannot add a reference to such a record,
+	// because a system shows the reference on the target too, and may copy values from the target.
 	Unshared bool
-	// These describe a target that is not resolved. Ambiguity is the end of a sentence if two local records have its natural key.
-	// Underway means that the agent is about to link it without anybody's help.
+	// Ambiguity is set if the target is unresolved because two local records have its natural key. It is the end of a sentence
+	// for the message of a hold.
 	Ambiguity string
-	Underway  bool
+	// Underway is true if the target is unresolved, but the agent is about to link it without anybody's help.
+	Underway bool
 }
 
 // missingTarget is a reference that is not resolved.
@@ -242,6 +255,7 @@ func wrapRefs(p *FieldPlanner) {
 	}
 }
 
+// target returns what a reference to at resolves to. The stage fails if that fact was not loaded.
 func (b *refBinding) target(at Place) Target {
 	target, loaded := b.planner.Targets[at]
 	if !loaded {
@@ -250,7 +264,8 @@ func (b *refBinding) target(at Place) Target {
 	return target
 }
 
-// Get implements Binding.
+// Get implements Binding, and translates local keys to record IDs. If a target is not shared, Get requests it and returns a
+// problem.
 func (b *refBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	v, problem := b.Binding.Get(f, local)
 	if problem != nil {
@@ -274,27 +289,31 @@ func (b *refBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.P
 	return v, nil
 }
 
-// Put implements Binding.
+// Put implements Binding, and translates record IDs to local keys. If a target does not exist in this system, Put waits for it
+// and returns a problem. An unshared target counts as missing, unless the field refers to it already.
 func (b *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	v, missing := b.translate(f, v, func(ref *pact.Field, system string, v value.Value) (value.Value, *missingTarget) {
 		target := b.target(SharedPlace(system, RecordIDOf(v)))
 		if target.Key == "" || target.Unshared && !b.refersTo(f, ref, target.Key, model.Pick(local, b.Locals(f))) {
 			return value.Null(), &missingTarget{place: SharedPlace(system, target.ID), Target: target}
 		}
-		if IsOrdered(b.pact, ref) { // the write may take effect before a read shows it
+		if IsOrdered(b.pact, ref) {
+			// The referrer is indexed now, because the write may take effect before a read shows it.
 			b.planner.Do(IndexReferrer{LocalPlace(system, target.Key), b.referrer})
 		}
 		return value.Text(string(target.Key)), nil
 	})
-	if missing != nil { // only the first is awaited: the field needs them all, and a partner can name any number
+	if missing != nil {
+		// Only the first missing target is awaited. The field needs all of its targets, and a partner can name any number of
+		// them.
 		b.planner.Do(Await{missing.place.Until(wait.Linked), b.referrer})
 		return nil, b.unresolved(missing, "the field refers to a shared record that does not exist in this system, or is no longer shared here")
 	}
 	return b.Binding.Put(f, v, local)
 }
 
-// unresolved returns the problem of a field with a missing target. It alerts only if the target is essential, of another type,
-// and not on its way.
+// unresolved returns the problem of a field with a missing target. The hold is usually quiet. It alerts an operator if the target
+// is ambiguous. It also alerts if the target is essential, has another record type, and is not about to be linked.
 func (b *refBinding) unresolved(m *missingTarget, message string) *model.Problem {
 	name := m.place.Describe(b.pact.Target(m.ref.Ref))
 	switch {
@@ -308,23 +327,28 @@ func (b *refBinding) unresolved(m *missingTarget, message string) *model.Problem
 	return &model.Problem{Code: model.CodeRefUnresolved, Message: message + " (" + name + ")", Keep: m.Underway || !m.ref.IsEssential(), Transient: m.Underway}
 }
 
-// Until returns an event of the record.
+// Until returns the condition of a wait that ends when the event e happens to the record.
 func (p Place) Until(e wait.Event) wait.Until {
 	return wait.Until{Owner: p.System, Event: e, Target: p.Item.String()}
 }
 
-// Dependency is another record that one has to wait for, because it refers to that.
+// Dependency is a target that a record has to wait for, as an order waits for its customer.
 type Dependency struct {
+	// Field is the field that refers to the target.
 	Field crdt.Field
-	// Reason names the other record, and says why it is missing. It is "" if a required reference has no value.
-	Reason   string
-	Underway bool         // the wait is expected to end by itself
-	Until    []wait.Until // any of these events ends it
-	// ListingMillis is not 0 if it also ends with a listing of the owner of Until that has started since then.
+	// Reason names the target, and says why it is missing. It is "" if a required reference has no value.
+	Reason string
+	// Underway is true if the wait is expected to end by itself.
+	Underway bool
+	// Until lists events, any of which ends the wait.
+	Until []wait.Until
+	// ListingMillis, unless it is 0, ends the wait too: once the agent has read a listing that started at or after this time. The
+	// listing is that of the system Until[0].Owner.
 	ListingMillis int64
 }
 
-// AwaitDependency opens the hold h, whose message lacks its end, until d no longer keeps the record from going on.
+// AwaitDependency opens the hold h, and has the record queued again when the wait for d ends. It appends d.Reason to the hold's
+// message. The hold is quiet if the wait is expected to end by itself.
 func (p *Planner) AwaitDependency(h model.Hold, d *Dependency) {
 	referrer := SharedPlace(p.System, h.Record)
 	if h.Record != p.ID || p.Shadow == nil && h.Outgoing {

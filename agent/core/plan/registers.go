@@ -19,20 +19,25 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Registers has the registers of one record or entry.
+// Registers has the registers of one record or entry. A register may have a received version, which the feed has delivered, and
+// pending ops of this agent. The newest among them is the desired version, which the systems should have.
 type Registers struct {
-	Key      crdt.Key // without a field
+	// Key is the key of the record, without a field.
+	Key crdt.Key
+	// Received has the versions in the local feed.
 	Received localfeed.Snapshot
-	Pending  []*outbox.Entry // this agent's ops in the outbox, oldest first
+	// Pending has this agent's ops in the outbox, oldest first.
+	Pending []*outbox.Entry
 }
 
-// newest returns the ID of a register's newest op, and that op if it is in the outbox and not yet in the local feed.
+// newest returns the ID of a register's newest op. If that op is in the outbox and not yet in the local feed, newest also returns
+// the op.
 func (r *Registers) newest(f crdt.Field) (crdt.OpID, *crdt.Op) {
 	received := r.Received.Version(f)
 	return NewestOf(f, received.ID, received.Stamp, r.Pending)
 }
 
-// isNewest reports whether id is the result of newest.
+// isNewest reports whether id is the ID of the register's newest op.
 func (r *Registers) isNewest(f crdt.Field, id *crdt.OpID) bool {
 	if !r.hasPending(f) {
 		return r.Received.Has(f, id)
@@ -45,7 +50,8 @@ func (r *Registers) hasPending(f crdt.Field) bool {
 	return slices.ContainsFunc(r.Pending, func(e *outbox.Entry) bool { return e.Op.Key.Field == f })
 }
 
-// NewestOf returns the ID of the newest among a received version of f and the pending ops of its record, and that op if it is pending.
+// NewestOf returns the ID of the newest op of f. The candidates are the received version, which has the given id and stamp, and
+// the outbox entries of the record. pending is the newest op if that op is in the outbox, and otherwise nil.
 func NewestOf(f crdt.Field, id crdt.OpID, stamp crdt.Stamp, entries []*outbox.Entry) (_ crdt.OpID, pending *crdt.Op) {
 	for _, e := range entries {
 		// This is [crdt.Register.Compare] without digests.
@@ -56,8 +62,8 @@ func NewestOf(f crdt.Field, id crdt.OpID, stamp crdt.Stamp, entries []*outbox.En
 	return id, pending
 }
 
-// Desired returns the version of a register that the systems should have: the newest of the received one and the pending ops.
-// It is zero if the register is unwritten, and has no digest if it is pending.
+// Desired returns the version of a register that the systems should have: the newest among the received version and the pending
+// ops. The result is zero if the register is unwritten. A pending version has no digest.
 func (r *Registers) Desired(f crdt.Field) (out crdt.Register) {
 	if r.hasPending(f) {
 		if _, pending := r.newest(f); pending != nil {
@@ -93,8 +99,8 @@ func (r *Registers) Parts() (parts []crdt.Register) {
 	return parts
 }
 
-// WithOrigin returns the version v of f with its origin, if the feed has delivered it since v was stored. A shadow gets the
-// origin of this agent's own op only when the local feed replaces that op.
+// WithOrigin returns the version v of f with its origin, if the feed has delivered the version since v was stored. This is needed
+// for the agent's own op, because a shadow gets the origin of such an op only when the local feed replaces the op.
 func (r *Registers) WithOrigin(f crdt.Field, v shadow.Version) shadow.Version {
 	if delivered := r.Received.Version(f); !v.ID.IsZero() && delivered.ID == v.ID && !delivered.Origin.IsZero() {
 		v.Origin = delivered.Origin
@@ -102,7 +108,7 @@ func (r *Registers) WithOrigin(f crdt.Field, v shadow.Version) shadow.Version {
 	return v
 }
 
-// VersionOf returns the version in one of the registers in the form that a shadow stores.
+// VersionOf returns the version in the register of, in the form that a shadow stores.
 func (r *Registers) VersionOf(of *crdt.Register) shadow.Version {
 	v := shadow.Version{ID: of.Op.ID(), Stamp: of.Op.Stamp, Origin: of.Origin}
 	if !v.Origin.IsZero() {
@@ -112,7 +118,8 @@ func (r *Registers) VersionOf(of *crdt.Register) shadow.Version {
 	return r.WithOrigin(of.Op.Key.Field, v)
 }
 
-// MergeTarget returns the record that this one is merged into, or zero, and whether it was ever merged.
+// MergeTarget returns the record that this record is merged into, or zero. everMerged is true if the record is merged, or was
+// merged and has been separated again.
 func (r *Registers) MergeTarget(keys *keyring.Keyring, p *pact.Pact) (target crdt.RecordID, everMerged bool) {
 	merge := r.Desired(crdt.FieldMergedInto)
 	if merge.IsZero() || !p.EverAllowedMerges() || p.CheckFeedOp(&merge.Op) != "" {
@@ -122,12 +129,15 @@ func (r *Registers) MergeTarget(keys *keyring.Keyring, p *pact.Pact) (target crd
 	if b := v.AsBytes(); len(b) == len(target) && bytes.Compare(b, r.Key.Record[:]) < 0 {
 		target = crdt.RecordID(b)
 	}
-	return target, unreadable == nil // what cannot be read is not an unmerge
+	// A value that cannot be read does not count as a merge that was undone.
+	return target, unreadable == nil
 }
 
-// SharingEnd returns the op that ended the sharing of a record or entry: its delete, or the mark that its origin has set in a
-// [crdt.UnsharedField], whichever has the lower pact version. It returns nil if there is none. The mark of this site's system
-// except, which may be "", does not count.
+// SharingEnd returns the op that ended the sharing of a record or entry, or nil if it is still shared.
+//
+// That op is the record's delete, or the mark that the record's original system has set in a [crdt.UnsharedField]. Among several
+// such ops, SharingEnd returns the op with the lowest pact version. except names a system of this site whose mark does not count,
+// or is "".
 func (e *Env) SharingEnd(keys *keyring.Keyring, r *Registers, except string) (end *crdt.Op) {
 	life := r.Desired(crdt.FieldLifecycle)
 	if IsValidDelete(&life) {
@@ -136,7 +146,7 @@ func (e *Env) SharingEnd(keys *keyring.Keyring, r *Registers, except string) (en
 	p := e.Config.Pacts[r.Key.Pact]
 	for _, f := range r.Fields(crdt.Field.IsUnshared) {
 		mark := r.Desired(f)
-		// Removing a member lifts the marks that it has put on the records of others.
+		// The mark of a removed member counts only on that member's own records.
 		counts := p.IsMember(mark.Op.Author.Site) || mark.Op.Author.Site == life.Op.Author.Site
 		if !counts || f == crdt.UnsharedField(e.Config.Site, except) {
 			continue
@@ -162,7 +172,7 @@ var liveEnvelope = crdt.Lifecycle{}.Envelope()
 
 // ReadableValue returns the value of a register. It reports false if the register is unwritten, cannot be opened, or violates the pact.
 func (e *Env) ReadableValue(keys *keyring.Keyring, p *pact.Pact, r *crdt.Register) (value.Value, bool) {
-	if c := &e.readable; r.IsZero() || c.pact != p || c.key != r.Op.Key || c.id != r.Op.ID() || c.digest != r.Digest {
+	if c := &e.readable; r.IsZero() || !c.isOf(p, r) {
 		v, code, _ := CheckRegister(keys, p, r)
 		if code != "" {
 			return v, false
@@ -181,14 +191,20 @@ type readableValue struct {
 	value  value.Value
 }
 
-// CheckRegister opens a register's value and validates it against this site's copy of the pact.
-// code is empty if the value is valid.
+// isOf reports whether c is the value of the version in r under the pact p.
+func (c *readableValue) isOf(p *pact.Pact, r *crdt.Register) bool {
+	return c.pact == p && c.key == r.Op.Key && c.id == r.Op.ID() && c.digest == r.Digest
+}
+
+// CheckRegister opens a register's value and validates it against this site's copy of the pact. If the value is valid, code is "".
+// Otherwise code and message describe the problem for a hold.
 func CheckRegister(keys *keyring.Keyring, p *pact.Pact, r *crdt.Register) (v value.Value, code, message string) {
 	if r.IsZero() {
 		return v, "register.empty", "the field has no value yet"
 	}
 	v, err := keys.Open(&r.Op)
-	if errors.Is(err, keyring.ErrKeyMissing) { // first, because the key may come with a new pact version
+	if errors.Is(err, keyring.ErrKeyMissing) {
+		// This check comes first, because the key may arrive together with a new version of the pact.
 		return v, model.CodeKeyMissing, err.Error()
 	}
 	if reason := p.CheckFeedOp(&r.Op); reason != "" {

@@ -7,8 +7,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A revert writes the local values in a field's shadow over those in the system. It undoes an
-// automation's change, or restores a value that cannot be sent.
+// This file handles reverts. A revert writes the local values in a field's shadow over the values in the system. It undoes an
+// automation's change, or restores a user's value that cannot be sent, and that the agent's write has replaced. Capture starts a
+// revert with startRevert, and Update plans its write with planRevert.
 
 // maxReverts limits how often a field is written back between two other writes.
 const maxReverts = 3
@@ -19,7 +20,8 @@ func startRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	SetInMap(&p.pass.unsettled.Reverts, f, p.Shadow.Field(f).Observed.Tuple())
 }
 
-// restoreOverwritten makes [Capture] start a revert of f from the agent's own write, observed, to a user's values.
+// restoreOverwritten makes [Capture] start a revert of f. observed has the values of the agent's own write, and users has the
+// user's values that this write has replaced. The revert writes the user's values back.
 func restoreOverwritten(p *FieldPlanner, f crdt.Field, observed, users model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Observed.Equal(observed) && !model.EqualTuple(observed, users) {
@@ -28,7 +30,7 @@ func restoreOverwritten(p *FieldPlanner, f crdt.Field, observed, users model.Tup
 	}
 }
 
-// continueRevert reports whether a revert of f has begun, and no user has changed the field since.
+// continueRevert reports whether a revert of f has begun, and no user has changed the field since. If so, the revert goes on.
 func continueRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Reverting == "" || sh.Reverting != observed.Digest() || changedByUser(p, p.Locals(f)) {
@@ -38,18 +40,21 @@ func continueRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	return true
 }
 
-// planRevert returns the write that sets f back to p.pass.unsettled.Reverts; ok is false if there is none. r is
-// the register whose value the field had before.
+// planRevert returns the write that sets f back to its values in p.pass.unsettled.Reverts. ok is false if the field is held
+// instead. r is the register whose value the field had before.
 func planRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	sh := p.Shadow.Fields.Get(f)
 	if _, held := fieldHold(p, f); held {
 		return w, false
 	}
-	if isUnevenUnsubscribe(p, f) { // the write changes only the rows that lack the value, and each new row needs one
+	if isUnevenUnsubscribe(p, f) {
+		// Several rows stand behind the record, and some lack its unsubscribe. The write changes only these rows. It has no
+		// limit, because each new row needs such a write.
 		return FieldWrite{Before: observed, Writes: p.pass.unsettled.Reverts[f], Version: sh.Version}, true
 	}
 	hold := model.Hold{Field: f, Version: r.Op.ID()}
-	// Other reverts end by themselves; see inspectAutomated.
+	// The limit applies to a consent, and in a system that does not share the changes of automations. Other reverts end by
+	// themselves; see inspectAutomated.
 	if sh.Reverts >= maxReverts && (!sharesAutomations(p) || isRanked(p, f)) {
 		sh.Reverts = maxReverts - 1 // a retry writes once more
 		setShadow(p, f, sh)
@@ -57,8 +62,8 @@ func planRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register
 		openFieldHold(p, hold)
 		return w, false
 	}
-	// Put supplies the fields that go along with a status. The field itself gets its previous
-	// local value, because several of them can map to one value of the pact.
+	// Put supplies the fields that go along with a status. The field itself gets its previous local value, because several local
+	// values can map to one value of the pact.
 	writes := model.Tuple{}
 	if val, ok := r.readable(); ok {
 		extras, _ := p.Sys.Binding.Put(f, val, p.Rec.Fields)
@@ -93,7 +98,8 @@ func countWrite(p *FieldPlanner, f crdt.Field, w FieldWrite) {
 	sh.Reverts, sh.Transition = sh.Reverts+1, nil
 }
 
-// ResetReverts restarts the count toward maxReverts, after the write of a new version or an entry, which may trigger rules of its own.
+// ResetReverts restarts the count toward maxReverts for all fields. It follows the write of a new version or an entry, because
+// such a write may trigger the system's rules anew.
 func ResetReverts(p *Planner) {
 	for f, sh := range p.Shadow.Fields.All() {
 		if sh.Reverts != 0 {
@@ -112,8 +118,8 @@ func closeRevertHold(p *FieldPlanner, h *model.Hold) {
 	closeFieldHold(p, h.Field)
 }
 
-// holdReplaced holds a field for which the system stored another value. Writing it again
-// would have the same result.
+// holdReplaced holds a field for which the system has stored another value than the agent wrote. Writing the field again would
+// have the same result.
 func holdReplaced(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple) {
 	holdOverridden(p, f, w, observed, "the system accepted the write but stored another value")
 }

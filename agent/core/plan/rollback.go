@@ -12,26 +12,39 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// A database goes back in time when a standby takes over that lacks the last writes, or when a backup is restored. Its rows then
-// differ from their shadows for two reasons: the database has missed a change that was synced, or an application has written
-// to it since. To tell them apart, the agent keeps a mark in the database, a number that grows with every synced change, and each
-// field's shadow has its last values with the marks of their changes. The mark that the database still has shows which changes it
-// has missed, and so which value each field had when the database went back. Any other value is a later write.
+// This file explains the rows of a database that has gone back in time. It starts at [ExplainField].
+//
+// A database goes back in time when a standby takes over that lacks the last writes, or when a backup is restored. A row may then
+// differ from its shadow for two reasons: the database has missed a change that was synced, or an application has written to the
+// row since.
+//
+// To tell the two apart, the agent keeps a mark in the database, a number that grows with every synced change. Each field's
+// shadow has a past: the field's last values, each with the mark of the change that replaced it. The mark that the database still
+// has shows which changes it has missed, and so which value each field had when the database went back. Any other value is a
+// later write.
+//
+// For example, a price changed from 10 to 12 at mark 50, and the database now has mark 40. A price of 10 then means that the
+// database has missed the change, and a price of 15 is a later write.
 
 const (
-	// A field keeps the values of the last recentPast, but at least minPastValues. All fields of a row share maxPastValues.
-	recentPast    = 10 * time.Minute
+	// recentPast is how long a field's past keeps a value.
+	recentPast = 10 * time.Minute
+	// minPastValues is how many values a field's past keeps in any case.
 	minPastValues = 8
+	// maxPastValues limits the past values of a whole row. Each field gets an equal share.
 	maxPastValues = 1024
 
-	// markDelay is how long after a mark the next one follows at most, while a table is in steady use and the agent keeps up.
+	// markDelay is the longest time between two marks, while a table is in steady use and the agent keeps up.
 	markDelay = time.Second
-	// A change counts as read late after these delays. The limit is higher in a failover, which should need no question.
+	// A change counts as read late after these delays; see WasReadLate. The limit is higher after a failover, which the agent
+	// should handle without asking an operator.
 	lateAfterRestore, lateAfterFailover = time.Second, 10 * time.Second
-	// maxShortGap is how far a database may go back for its missed changes to be written again without a question.
+	// maxShortGap is how far a database may go back for the agent to write the missed changes again without asking an operator.
 	maxShortGap = 5 * time.Minute
 )
 
+// fingerprintOf returns the form in which a past stores the values of f. That is a checksum, except for a counter, whose number
+// is needed to compute a delta.
 func fingerprintOf(p *FieldPlanner, f crdt.Field, values shadow.Values) shadow.Fingerprint {
 	if model.IsCounter(p.Pact, f) {
 		return shadow.Fingerprint(values)
@@ -50,13 +63,14 @@ func pastAfterChange(p *FieldPlanner, f crdt.Field, old *shadow.Field, next shad
 	limit := maxPastValues / max(len(p.Sys.Binding.Fields()), 1)
 	for len(list) > minPastValues && (len(list) > limit || p.Now-list[1].AtMillis > recentPast.Milliseconds()) {
 		list = list[1:]
-		list[0].Value = "" // it now stands for all earlier changes
+		// The oldest element now stands for all earlier changes, so its value is unknown.
+		list[0].Value = ""
 	}
 	return shadow.PastOf(list)
 }
 
-// changeOfRead describes a change that p.Rec is the first read to show, without its value. byAgent is set for the agent's own write.
-// Marks follow the agent's clock, so the time stands in if the record has no mark.
+// changeOfRead describes a change that p.Rec is the first read to show, without its value. byAgent is true for the agent's own
+// write. If the record has no mark, the present time stands in, because marks follow the agent's clock.
 func changeOfRead(p *FieldPlanner, byAgent bool) shadow.PastValue {
 	change := shadow.PastValue{Mark: p.Now, AtMillis: p.Now}
 	if p.Rec == nil || p.Rec.Mark == 0 {
@@ -65,13 +79,15 @@ func changeOfRead(p *FieldPlanner, byAgent bool) shadow.PastValue {
 	if change.Mark = p.Rec.Mark; byAgent {
 		return change
 	}
-	committed := p.State.GetListedMillis() // the read has overtaken the log
+	// If the row has no time, the last listing stands in. That happens when the read has overtaken the database's log.
+	committed := p.State.GetListedMillis()
 	if at := cmp.Or(model.Millis(p.Rec.Updated), model.Millis(p.Rec.Logged)); at != 0 {
 		committed = min(at-p.ClockAhead.Milliseconds(), p.Now)
 	} else if !p.Sys.Capabilities.Log {
 		committed -= p.Sys.IdlePoll.Milliseconds()
 	}
-	lag := p.Now - committed // an agent that lags also takes that much longer to commit a mark
+	// An agent that lags also takes that much longer to commit a mark, so the lag is subtracted once more.
+	lag := p.Now - committed
 	change.CommittedMillis = max(1, committed-lag)
 	return change
 }
@@ -118,7 +134,8 @@ func (r Rollback) WasReadLate(v shadow.PastValue) bool {
 	return v.CommittedMillis != 0 && lag > limit.Milliseconds() && v.CommittedMillis <= cmp.Or(r.GetFirstLostMark(), r.GetLostMark())
 }
 
-// MayAffect reports whether a table is being compared, and may have missed the insert or a change of a row.
+// MayAffect reports whether the table may have missed the insert or a change of the row sh. It is false once all rows of the
+// table have been compared.
 func (r Rollback) MayAffect(sh *shadow.Record) bool {
 	if r.RestoreCheck == nil || r.Compared {
 		return false
@@ -130,16 +147,18 @@ func (r Rollback) MayAffect(sh *shadow.Record) bool {
 	return affected
 }
 
-// mayHaveKept reports whether the database may well have a change, although it lacks the change's mark. The database went back to
-// a moment between the mark that it has and the next one, and a user may have committed the change before that moment. After
-// a pause in the table's use, that is unlikely.
+// mayHaveKept reports whether the database may well have a change, although it lacks the change's mark.
+//
+// The database went back to a moment between the mark that it has and the next mark, and a user may have committed the change
+// before that moment. That is unlikely for a change that came after a pause in the table's use, so only a change within markDelay
+// of the kept mark counts, or a change that the agent has read late.
 func (r Rollback) mayHaveKept(v shadow.PastValue) bool {
 	before := r.GetKeptMark() + markDelay.Milliseconds()
 	return v.CommittedMillis != 0 && v.CommittedMillis <= min(before, cmp.Or(r.GetFirstLostMark(), before)) || r.WasReadLate(v)
 }
 
 // NeedsQuestion reports whether an operator must decide on a missed change that was synced at the given time. Only a failover
-// that has lost a few minutes is certain to be an accident.
+// that has lost at most a few minutes is certain to be an accident, and needs no decision.
 func (r Rollback) NeedsQuestion(syncedMillis int64) bool {
 	return !r.IsKnown() || !r.GetFailover() || r.GetIntactMillis()-syncedMillis > maxShortGap.Milliseconds()
 }
@@ -149,19 +168,24 @@ type Cause uint8
 
 // The values of Cause.
 const (
-	CauseNone       Cause = iota // the database has missed no change of the field, so a difference is an ordinary edit
-	CauseMissed                  // the field has the value from before a missed change
-	CauseRewritten               // the database has missed a change, and the field was written since
-	CauseUnknown                 // it may be CauseMissed or CauseRewritten
-	CauseUnknownSum              // a counter was written since, and it is unknown which of the earlier deltas it includes
+	// CauseNone means that the database has missed no change of the field, so a difference is an ordinary edit.
+	CauseNone Cause = iota
+	// CauseMissed means that the field has the value from before a missed change.
+	CauseMissed
+	// CauseRewritten means that the database has missed a change, and that the field was written since.
+	CauseRewritten
+	// CauseUnknown means that the cause may be CauseMissed or CauseRewritten.
+	CauseUnknown
+	// CauseUnknownSum means that a counter was written since, and that it is unknown which of the earlier deltas its number includes.
+	CauseUnknownSum
 )
 
 // A Finding is the result of [ExplainField].
 type Finding struct {
 	Cause Cause
-	// Before is the field's value when the database went back, and SyncedMillis is when its first missed change was synced. Both are
-	// zero if they are unknown.
-	Before       shadow.Fingerprint
+	// Before is the field's value when the database went back, or "" if that is unknown.
+	Before shadow.Fingerprint
+	// SyncedMillis is when the field's first missed change was synced, or 0 if that is unknown.
 	SyncedMillis int64
 }
 
@@ -184,17 +208,20 @@ func ExplainField(p *FieldPlanner, r Rollback, f crdt.Field) Finding {
 		return Finding{Cause: causeIf(differs, CauseUnknown)}
 	}
 	missed := slices.DeleteFunc(sh.Past.List(), func(v shadow.PastValue) bool { return v.Mark <= r.GetKeptMark() })
-	if len(missed) == 0 || !r.HasMissed(missed[len(missed)-1].Mark) { // a later change shows that the field was compared already
+	if len(missed) == 0 || !r.HasMissed(missed[len(missed)-1].Mark) {
+		// No change was missed, or a change after the rollback shows that the field was compared already.
 		return Finding{}
 	}
 	found := Finding{Cause: CauseRewritten, Before: missed[0].Value, SyncedMillis: missed[0].AtMillis}
 	certain := found.Before != "" && !r.mayHaveKept(missed[0])
+	beforeUnknown := found.Before == "" || r.WasReadLate(missed[0])
 	switch {
-	case !differs: // later deltas may add up to the same number as the missed ones
+	case !differs:
+		// A counter may have been written all the same, because later deltas may add up to the same number as the missed deltas.
 		found.Cause = causeIf(isCounter && certain && r.GetFailover() && now != found.Before, CauseRewritten)
 	case hadValue(r, missed, now), r.GetFailover() && IsOlderThanShadow(p.Context):
 		found.Cause = CauseMissed
-	case (found.Before == "" || r.WasReadLate(missed[0])) && (isCounter || !r.GetFailover() || !isOnlyChangeSince(p, f)):
+	case beforeUnknown && (isCounter || !r.GetFailover() || !isOnlyChangeSince(p, f)):
 		found.Cause = CauseUnknown
 	case isCounter && !certain:
 		found.Cause = CauseUnknownSum
@@ -229,7 +256,7 @@ func isOnlyChangeSince(p *FieldPlanner, f crdt.Field) bool {
 	})
 }
 
-// HasNewValue reports whether a field of a row has a value that it has never been seen with.
+// HasNewValue reports whether a field of a row has a value that neither its shadow nor its past has.
 func HasNewValue(p *FieldPlanner, f crdt.Field) bool {
 	sh := p.Shadow.Field(f)
 	observed, complete := p.Observed(f)
@@ -253,20 +280,22 @@ func IsHeldAsMissed(p *FieldPlanner, f crdt.Field) bool {
 // IsRowHeldAsMissed reports whether a row waits for the decision about its missed insert or delete.
 func IsRowHeldAsMissed(p *FieldPlanner) bool { return IsHeldAsMissed(p, "") }
 
-// NoteRestoredValue stores the present value of a field that is about to be held, so that any other is recognized as a later write.
+// NoteRestoredValue stores the present value of a field that is about to be held, so that any other value is recognized as a
+// later write.
 func NoteRestoredValue(p *FieldPlanner, f crdt.Field) {
 	if observed, complete := p.Observed(f); complete && p.Shadow.Field(f).Observed != "" {
 		editField(p, f).Restored = fingerprintOf(p, f, shadow.ValuesOf(observed))
 	}
 }
 
-// IsSuperseded reports whether the pact has a newer version of a field than the one that the database has missed.
+// IsSuperseded reports whether the pact has a newer version of a field than the version that the database has missed.
 func IsSuperseded(p *FieldPlanner, f crdt.Field) bool {
 	return !model.IsCounter(p.Pact, f) && compareVersion(desiredRegister(p, f), p.Shadow.Field(f).Version) == VersionNewer
 }
 
-// WriteMissedAgain gives up the old value of a field, so that the pact's value is written. Unless the value is
-// known to be an earlier one, it is kept as a conflict, because somebody may have written it.
+// WriteMissedAgain gives up the local value of a field, so that the pact's value is written. isEarlier is true if the local value
+// is known to be an earlier value of the field. Otherwise the local value is kept as a conflict, because somebody may have
+// written it.
 func WriteMissedAgain(p *FieldPlanner, f crdt.Field, isEarlier bool) {
 	p = newPass(p)
 	observed, complete := p.Observed(f)
@@ -278,8 +307,11 @@ func WriteMissedAgain(p *FieldPlanner, f crdt.Field, isEarlier bool) {
 	}
 }
 
-// RebaseLaterWrite prepares the capture of a field that was written after the database had missed a change of it. A counter's
-// delta counts from its value before. Any other write has not seen the missed value, so it wins and keeps that as a conflict.
+// RebaseLaterWrite prepares the capture of a field that was written after the database had missed a change of that field. before
+// is the field's value when the database went back.
+//
+// A counter's delta is counted from before. For any other field, the writer has not seen the missed value. So the later write
+// wins, and the missed value is kept as a conflict.
 func RebaseLaterWrite(p *FieldPlanner, f crdt.Field, before shadow.Fingerprint) {
 	sh := p.Shadow.Field(f)
 	if model.IsCounter(p.Pact, f) {

@@ -9,9 +9,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Differing returns the scalar fields in which the unlinked row s.Rec differs from the shared record, whose
-// origin is the given site. An unwritten field counts as empty. A value that cannot be read or converted differs
-// from none, because it is held after linking. The plan has only needs.
+// This file handles an existing row that has the same primary key as a shared record, but other values. [Differing] compares the
+// two before they are linked, and [TakeSide] makes one side win afterward.
+
+// Differing returns the scalar fields in which the unlinked row p.Rec differs from the shared record. origin is the site from
+// which the shared record came. An unwritten field counts as empty. A value that cannot be read or converted does not count as a
+// difference, because the field is held after linking.
 func Differing(p *FieldPlanner, origin crdt.Site) (differing []crdt.Field) {
 	p = newPass(p)
 	b := p.Sys.Binding
@@ -39,8 +42,8 @@ func Differing(p *FieldPlanner, origin crdt.Site) (differing []crdt.Field) {
 	return differing
 }
 
-// IsLocalNewer reports whether the unlinked row s.Rec was changed after the last edit of the given fields of the
-// shared record. It is false for a row without a time. The plan has only needs.
+// IsLocalNewer reports whether the unlinked row p.Rec was changed after the shared record's last edit of each compared field. A
+// row without an update time is not newer.
 func IsLocalNewer(p *FieldPlanner, compared []crdt.Field) bool {
 	p = newPass(p)
 	older := slices.ContainsFunc(compared, func(f crdt.Field) bool {
@@ -49,8 +52,9 @@ func IsLocalNewer(p *FieldPlanner, compared []crdt.Field) bool {
 	return !older
 }
 
-// TakeSide gives the differing fields of a newly linked row the local values if mine is set, and otherwise the
-// pact's, even if they are empty. The replaced values are kept for restoring.
+// TakeSide settles the differing fields of a newly linked row. If mine is true, the row's values win, in the fields that the
+// binding sends. Otherwise the pact's values win, even if they are empty. The replaced values are kept, so that an operator can
+// restore them.
 func TakeSide(p *FieldPlanner, differing []crdt.Field, mine bool) {
 	p = newPass(p)
 	b := p.Sys.Binding
@@ -63,7 +67,8 @@ func TakeSide(p *FieldPlanner, differing []crdt.Field, mine bool) {
 			replaceShared(p, f, observed, local, want, when)
 			continue
 		}
-		if want.IsZero() && b.Sends(f) { // only a version is written to the system
+		if want.IsZero() && b.Sends(f) {
+			// Update writes only a version to the system, so the unwritten register gets a null.
 			emitFieldOp(p, f, value.Null(), editBase{}, when)
 		}
 		setFirstValue(p, f, observed, shadow.UnsharedInitial)

@@ -13,9 +13,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// expandedBinding wraps a binding so that each element of a set is a field of its own. An "element"
-// is a register in the pact, and an "item" is a string in the local list. One element can have
-// several items, and several elements can share one.
+// expandedBinding wraps a binding so that each element of a set, such as each label of a ticket, is a field of its own.
+// [ExpandSets] builds it. Each element gets a synthetic local field, which has the name of the element's register; see
+// encodeElementValue.
+//
+// An "element" is a register in the pact, and an "item" is a string in the local list. The two may be spelled differently, as
+// when a system stores the element "Needs Review" as the item "needs-review". One element can have several items, and several
+// elements can share one item.
 type expandedBinding struct {
 	model.Binding
 	sys      model.System       // the system before expansion
@@ -27,29 +31,37 @@ type expandedBinding struct {
 
 // boundSet is the local state of one mapped set.
 type boundSet struct {
-	name     crdt.Field
-	local    string
-	items    []string
-	observed bool // the system returned the field
-	writable bool // an element can be written without overwriting others
-	present  bool // the pact has at least one element
-	refs     bool // the elements are references to records
-	synced   bool // it was synced before, so a new item is an edit
-	// owner maps an item to the element that the binding converts it to. Private items have none.
+	// name is the set's field in the pact.
+	name crdt.Field
+	// local is the name of the local field, and items has its strings.
+	local string
+	items []string
+	// observed is true if the system has returned the local field, and the field is not too large.
+	observed bool
+	// writable is true if an element can be written without overwriting other elements.
+	writable bool
+	// present is true if the pact has at least one element in the set.
+	present bool
+	// refs is true if the elements are references to records.
+	refs bool
+	// synced is true if the set was synced before, so that a new item is an edit.
+	synced bool
+	// owner maps an item to the element that the binding converts it to. A private item, which the binding does not send, has no
+	// owner.
 	owner map[string]crdt.Field
 }
 
 // setElement is one register of a set.
 type setElement struct {
 	set       *boundSet
-	locals    []string       // the name of its synthetic local field
+	locals    []string       // the name of the element's synthetic local field
 	text      string         // the pact's spelling
-	present   bool           // the pact has it in the set
-	written   bool           // a successful write of it is not confirmed yet
-	localForm string         // the local spelling, if it is present or being written
-	oldItems  []string       // its items in the shadow
-	items     []string       // its items now
-	problem   *model.Problem // why the binding cannot convert it
+	present   bool           // true if the pact has the element in the set
+	written   bool           // true if a successful write of the element is not confirmed yet
+	localForm string         // the local spelling, if the element is present or being written
+	oldItems  []string       // the element's items in the shadow
+	items     []string       // the element's items in this read
+	problem   *model.Problem // why the binding cannot convert the element's item, or nil
 }
 
 func (b *expandedBinding) Fields() []crdt.Field { return b.fields }
@@ -75,6 +87,7 @@ func (b *expandedBinding) Receives(f crdt.Field) bool {
 	return b.Binding.Receives(f)
 }
 
+// Get implements Binding. An element is present if its synthetic field has a value.
 func (b *expandedBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	e := b.elements[f]
 	switch {
@@ -89,6 +102,8 @@ func (b *expandedBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *mo
 	return crdt.Present(text), nil
 }
 
+// Put implements Binding. For an element, it returns a write of the synthetic field, which [CollapseSets] turns into a write of
+// the set.
 func (b *expandedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	e := b.elements[f]
 	if e == nil {
@@ -127,6 +142,8 @@ func (b *expandedBinding) localFormOf(s *boundSet, text string) (string, *model.
 	return forms[0], nil
 }
 
+// ensureElement returns the element whose register is f, and adds it if needed. It returns nil if f is not an element of a mapped
+// set.
 func (b *expandedBinding) ensureElement(f crdt.Field) *setElement {
 	name, ok := f.ElementOf()
 	set := b.sets[name]
@@ -183,15 +200,14 @@ func (b *expandedBinding) addObservedElements(p *FieldPlanner) {
 	}
 }
 
-// matchItems assigns the observed items to elements, in four passes:
+// matchItems assigns the observed items to elements. normalizes lists the local fields whose values the system normalizes. There
+// are four passes:
 //
-//   - A present element gets the items that convert to it, equal its local form, or were its items
-//     before.
-//   - A present element that got none gets differently spelled items, if the agent wrote it or the
-//     system normalizes the field.
-//   - An absent element gets the unassigned items that were its items before, or are its
-//     respellings.
-//   - An absent element that got none gets the unassigned items that convert to it.
+//   - A present element gets the items that convert to it, equal its local form, or were its items before.
+//   - A present element that got no item gets differently spelled items, if the agent wrote the element or the system
+//     normalizes the field.
+//   - An absent element gets the unassigned items that were its items before, or are its respellings.
+//   - An absent element that got no item gets the unassigned items that convert to it.
 func (b *expandedBinding) matchItems(normalizes []string) {
 	assigned, loose := map[string]bool{}, map[string]bool{}
 	assign := func(present bool, matches func(f crdt.Field, e *setElement, item string) bool, mark map[string]bool) {
@@ -233,13 +249,13 @@ func (e *setElement) isOwnItem(f crdt.Field, item string) bool {
 	return e.set.owner[item] == f || item == e.localForm
 }
 
-// isReassigned reports whether a former item of the reference e now belongs only to another
-// element, because e has an item of its own.
+// isReassigned reports whether a former item of the reference e now belongs only to another element. That is so if the set has
+// the local form of e, and a present element needs the item.
 func (b *expandedBinding) isReassigned(e *setElement, item string) bool {
 	return e.set.refs && slices.Contains(e.set.items, e.localForm) && b.isItemNeeded(e.set, item)
 }
 
-// isItemNeeded reports whether an item is the own item of any present element.
+// isItemNeeded reports whether an item converts to a present element, or is the local form of a present element.
 func (b *expandedBinding) isItemNeeded(set *boundSet, item string) bool {
 	if e := b.elements[set.owner[item]]; e != nil && e.present {
 		return true
@@ -250,8 +266,8 @@ func (b *expandedBinding) isItemNeeded(set *boundSet, item string) bool {
 	})
 }
 
-// outdatedItems returns the items of a reference element that point to another record, one that
-// was merged with the target when they were written.
+// outdatedItems returns the items of the reference element f that point to another record than its target. That other record was
+// merged with the target when the items were written.
 func outdatedItems(binding model.Binding, f crdt.Field) []string {
 	b, ok := binding.(*expandedBinding)
 	if !ok {
@@ -321,17 +337,19 @@ func (b *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 func (e *setElement) valueIn(list value.Value) value.Value {
 	var items []string
 	for _, item := range model.TextsOf(list) {
-		bare := strings.TrimSpace(item) // match by text too, because a rebuilt store has no oldItems
+		// Items are matched by their text too, because a rebuilt store has no oldItems.
+		bare := strings.TrimSpace(item)
 		named := item == e.text || bare != "" && (bare == e.text || bare == e.localForm)
-		if named || slices.Contains(e.oldItems, item) || slices.Contains(e.items, item) || e.written && sameIgnoringCaseAndSpace(item, e.localForm) {
+		assigned := slices.Contains(e.oldItems, item) || slices.Contains(e.items, item)
+		if named || assigned || e.written && sameIgnoringCaseAndSpace(item, e.localForm) {
 			items = append(items, item)
 		}
 	}
 	return encodeElementValue(e.text, items)
 }
 
-// encodeElementValue returns the value of an element's synthetic field: null without items, the
-// text if that is the only item, or else a list of the text and the items.
+// encodeElementValue returns the value of an element's synthetic field. The value is null if the element has no items. It is the
+// element's text if that text is the only item. Otherwise it is a list of the text followed by the items.
 func encodeElementValue(text string, items []string) value.Value {
 	switch {
 	case len(items) == 0:

@@ -11,13 +11,15 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// A set is one local field, but one register per element. After [ExpandSets], each element is a field
-// named after its register, so the rules for scalars (echoes, ambiguous writes, holds, brakes,
-// undo) apply to it. [CollapseSets] combines the element writes again.
+// This file handles sets, such as the labels of a ticket.
 //
-// Systems normalize elements, so one local item may represent several registers, and several items
-// one register. An element's field is null if the element is absent, and otherwise its shared text.
-// If the local items differ from that text, the field is a list of the text followed by the items.
+// A set is one local field, but has one register per element. After [ExpandSets], each element is a field named after its
+// register, so the rules for scalars (echoes, ambiguous writes, holds, brakes, undo) apply to each element. [CollapseSets]
+// combines the writes of the elements again.
+//
+// An item is a string in the local list. Systems normalize elements, so one item may represent several registers, and several
+// items may represent one register. An element's field is null if the element is absent, and otherwise has the element's shared
+// text. If the local items differ from that text, the field is a list of the text followed by the items.
 
 // ExpandSets gives p a field for each set element of the record, if the binding has sets. It may
 // be called again after the shadow has changed.
@@ -29,7 +31,7 @@ func ExpandSets(p *FieldPlanner) {
 	if !p.Pact.HasType(pact.FieldType.IsSet) {
 		return
 	}
-	// This is always false in a system without update times and revisions.
+	// syncedBefore is always false in a system that has neither update times nor revisions.
 	syncedBefore := p.Shadow != nil && p.Shadow.Binding == p.Sys.Binding.Revision() && (p.Shadow.Updated != 0 || p.Shadow.Revision != "")
 	b := &expandedBinding{Binding: p.Sys.Binding, sys: p.Sys, rec: p.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
 	for _, f := range p.Sys.Binding.Fields() {
@@ -60,7 +62,7 @@ func ExpandSets(p *FieldPlanner) {
 	p.Rec, p.Sys = b.expandRecord(p.Sys.Capabilities)
 }
 
-// addSharedElements adds the elements that have a register, including removed ones.
+// addSharedElements adds the elements that have a register, including the elements that were removed from the set.
 func addSharedElements(p *FieldPlanner, b *expandedBinding) {
 	parts := p.Registers(p.KeyOf(p.ID, "")).Parts()
 	for i := range parts {
@@ -75,7 +77,8 @@ func addSharedElements(p *FieldPlanner, b *expandedBinding) {
 	}
 }
 
-// addIntentElements adds the elements of the open intent, and the spellings of those that a late update may still add.
+// addIntentElements adds the elements of the open write. It also notes the spellings of the elements that an unconfirmed update
+// may still add.
 func addIntentElements(p *FieldPlanner, b *expandedBinding) {
 	for _, late := range p.Record(p.ID).Unconfirmed {
 		for f, w := range late.Fields.All() {
@@ -92,14 +95,16 @@ func addIntentElements(p *FieldPlanner, b *expandedBinding) {
 		if e := b.ensureElement(f); e != nil {
 			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
 			e.written = in.State == IntentDone || in.Kind == connectors.WriteCreate
-			if forms, adopted := e.adoptSpelling(w.Writes.Get(string(f))); !adopted && e.set.refs { // its target may have another key by now
+			if forms, adopted := e.adoptSpelling(w.Writes.Get(string(f))); !adopted && e.set.refs {
+				// The reference's target may have another key by now, so the written keys count as the element's former items.
 				e.oldItems = forms
 			}
 		}
 	}
 }
 
-// adoptSpelling returns the items of a write of e, and takes their spelling if e has been removed since.
+// adoptSpelling returns the items that a write of e has written. If e has been removed from the pact's set since, e takes its
+// spelling from that write, and adopted is true.
 func (e *setElement) adoptSpelling(written value.Value) (forms []string, adopted bool) {
 	text, forms := DecodeElementValue(written)
 	if adopted = !e.present && len(forms) > 0; adopted {
@@ -108,9 +113,9 @@ func (e *setElement) adoptSpelling(written value.Value) (forms []string, adopted
 	return forms, adopted
 }
 
-// CollapseSets combines the elements of a write into a delta if the system supports that, and
-// otherwise into the whole set. replaces reports that a whole set is written, so the write must be
-// conditional on the revision.
+// CollapseSets combines the elements of a write into a delta (items to add and to remove) if the system supports that. Otherwise
+// it combines them into the whole set. replaces is true if a whole set is written, so the write must be conditional on the
+// revision.
 func CollapseSets(rc *Context, w *connectors.Write) (replaces bool) {
 	b, ok := rc.Sys.Binding.(*expandedBinding)
 	if !ok {
@@ -150,8 +155,8 @@ func CollapseSets(rc *Context, w *connectors.Write) (replaces bool) {
 	return replaces
 }
 
-// recoverRespellings restores, for a rebuilt record, which local set items are normalized forms of
-// shared elements. Otherwise an element that was removed elsewhere would look like a new one.
+// recoverRespellings applies to a record whose shadow was lost. It restores from the shadow digest which local items are
+// normalized forms of shared elements. Otherwise the item of an element that was removed elsewhere would look like a new element.
 func recoverRespellings(p *FieldPlanner, b *expandedBinding) {
 	if p.Shadow == nil || !p.IsRebuilding() {
 		return

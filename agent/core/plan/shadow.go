@@ -9,23 +9,25 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file compares a read with the record's shadow as a whole, and stores the record's number and revision in the shadow.
+
 // maxRevisionGranularity is the coarsest resolution assumed for timestamps used as revisions.
 const maxRevisionGranularity = time.Minute
 
-// SaveNumber stores the number of a linked record in its shadow. A read without a number,
-// such as that of a deleted record, keeps the last one.
+// SaveNumber stores the number of a linked record in its shadow. If the read has no number, as for a deleted record, the shadow
+// keeps the last number.
 func SaveNumber(p *Planner) {
 	if p.Rec.Number != "" && p.Rec.Number != p.Shadow.Number {
 		p.EditShadow().Number = p.Rec.Number
 	}
 }
 
-// SaveRevisionOnly stores the revision of a record that is read but not synced, such as one that is
-// out of scope, so that the next listing does not cause another read.
+// SaveRevisionOnly stores the revision of a record that is read but not synced, such as a record that is out of scope. The next
+// listing then does not cause another read.
 func SaveRevisionOnly(p *Planner) { p.EditShadow().Revision = ReliableRevision(p) }
 
-// ReliableRevision returns the record's revision, or "" if a later change could have the same one.
-// That is the case for a recent timestamp with coarse resolution.
+// ReliableRevision returns the record's revision, or "" if a later change could have the same revision. That can happen if the
+// revision is a recent timestamp with a coarse resolution.
 func ReliableRevision(p *Planner) string {
 	c := &p.Sys.Capabilities
 	exact := c.ExactRevisions || c.Conditional || c.WriteRevision
@@ -35,15 +37,16 @@ func ReliableRevision(p *Planner) string {
 	return p.Rec.Revision
 }
 
-// IsReplacedRecord reports whether a record's creation time differs from that in its shadow, in a system
-// that may reuse keys.
+// IsReplacedRecord reports whether a new record has taken over the key of the linked record, in a system that may reuse keys. The
+// sign is a creation time that differs from the creation time in the shadow.
 func IsReplacedRecord(rc *Context) bool {
 	created := model.Millis(rc.Rec.Created)
 	return !rc.Sys.Capabilities.PermanentKeys && created != 0 && rc.Shadow.Created != 0 && created != rc.Shadow.Created
 }
 
-// IsOlderThanShadow reports whether a record's update time went back, or its history lacks the last
-// captured entry. A history that continues after that entry shows that only the system's clock went back.
+// IsOlderThanShadow reports whether a record seems to be older than at its last read, as after a restore of its system. The signs
+// are an update time that went back, or a history that lacks the last captured entry. An earlier update time does not count if
+// the history continues after that entry, because then only the system's clock went back.
 func IsOlderThanShadow(rc *Context) bool {
 	if at := model.Millis(rc.Rec.Updated); at != 0 && at < rc.Shadow.Updated {
 		return !Continues(rc.Rec, rc.Shadow.HistoryID)
@@ -57,10 +60,11 @@ func IsOlderThanShadow(rc *Context) bool {
 	return indexOfMark(rc.Rec.History, rc.Shadow.HistoryID) < 0
 }
 
-// hasOtherFields reports whether a read may lack fields that the last one had, because the binding has changed or
-// the system hides them now. Its history then lacks their entries too.
+// hasOtherFields reports whether a read may lack fields that the previous read had, because the binding has changed or the system
+// hides the fields now. The read's history then lacks the entries of these fields too.
 func hasOtherFields(rc *Context) bool {
-	return rc.Shadow.Binding != 0 && rc.Shadow.Binding != rc.Sys.Binding.Revision() || LacksSyncedField(rc) && !rc.Shadow.Partial
+	rebound := rc.Shadow.Binding != 0 && rc.Shadow.Binding != rc.Sys.Binding.Revision()
+	return rebound || LacksSyncedField(rc) && !rc.Shadow.Partial
 }
 
 // LacksSyncedField reports whether a read lacks a mapped field that has values in the shadow.

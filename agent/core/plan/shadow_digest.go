@@ -12,26 +12,30 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// IsListed reports whether a sorted list of a position has a record.
+// This file reads what survives the loss of an agent's store: the link registers with their shadow digests, and the position that
+// a table keeps in place of shadow digests. [Planner.ShadowDigest] gives the rules one form for both.
+
+// IsListed reports whether id is in list, which is one of the sorted lists of record IDs in a table's position.
 func IsListed(list [][]byte, id crdt.RecordID) bool {
 	_, found := slices.BinarySearchFunc(list, id[:], bytes.Compare)
 	return found
 }
 
-// CameFrom reports whether the agent has captured op in a system, under its present binding.
+// CameFrom reports whether the agent has captured op in the given system, under that system's present binding.
 func CameFrom(e *Env, system string, op *crdt.Op) bool {
 	return e.IsOwnAuthor(op.Author) && op.Binding == e.BindingOf(system).Revision()
 }
 
-// WasApplied reports whether a table has had the version r: it came from there, or precedes a position, which may be nil. The
-// caller checks the records that the position lists.
+// WasApplied reports whether a table has had the version r. That is so if the version came from the table, or if the table's
+// position at covers the version. at may be nil. The position does not apply to the records that it lists as unsettled or
+// unlinked, and the caller must check these lists.
 func WasApplied(e *Env, feed *localfeed.Feed, system string, r *crdt.Register, at *agentv1.TablePosition) bool {
 	applied := crdt.Position{Epoch: crdt.Epoch(at.GetFeed().GetEpoch()), Offset: crdt.Offset(at.GetFeed().GetOffset())}
 	return CameFrom(e, system, &r.Op) || feed.Lineage.Covers(applied, r.Origin)
 }
 
-// shadowDigestAtPosition returns what the position of a table shows about the shadow of p.Rec. It lacks the fields that the row
-// may have had in either an older version or an edit of that.
+// shadowDigestAtPosition returns what the position of a table shows about the shadow of p.Rec. The result lacks a field if the
+// position cannot tell whether the row has an older version of the field, or a user's edit of that version.
 func shadowDigestAtPosition(p *Planner) *model.ShadowDigest {
 	at, b := p.Recovery.GetPosition(), p.Sys.Binding
 	if at.GetBinding() != b.Revision() || IsListed(at.Unsettled, p.Shadow.ID) || IsListed(at.Unlinked, p.Shadow.ID) {
@@ -42,7 +46,8 @@ func shadowDigestAtPosition(p *Planner) *model.ShadowDigest {
 	for _, f := range b.Fields() {
 		r := p.Desired(p.Key(f))
 		var was shadow.Field
-		if WasApplied(p.Env, &p.Feed, p.System, &r, at) || !b.Receives(f) { // in the latter case, only users set the column
+		if WasApplied(p.Env, &p.Feed, p.System, &r, at) || !b.Receives(f) {
+			// The row has had the version. If the binding does not receive the field, only users set the column.
 			was.Version = shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp}
 		}
 		if observed, ok := p.Observed(f); ok && at != nil && p.Rec.Unchanged {
@@ -65,7 +70,8 @@ func (p *Planner) Published() (out Published) {
 	return out
 }
 
-// ShadowDigest returns what the hub or the database had of the record's shadow when it was first asked for. It may be empty.
+// ShadowDigest returns the record's shadow digest from its link register. For a table that keeps a position, or a row without a
+// link register, it derives the digest from the position. The result may be empty. It is cached, so later ops do not change it.
 func (p *Planner) ShadowDigest() *model.ShadowDigest {
 	if p.shadowDigest != nil {
 		return p.shadowDigest
@@ -89,14 +95,15 @@ func (e *Env) OpenLink(r *crdt.Register) (l model.Link, readable bool) {
 	return model.ParseLink(v), err == nil
 }
 
-// IsOfOtherAgent reports whether the link register r was written by another agent of this site that
-// is still in the pact. The links of a former agent count as those of a lost store.
+// IsOfOtherAgent reports whether the link register r was written by another agent of this site that is still in the pact. The
+// links of a former agent count as the links of a lost store.
 func (e *Env) IsOfOtherAgent(r *crdt.Register) bool {
 	by := r.Op.Author
 	if r.IsZero() || e.IsOwnAuthor(by) || e.Config.Keyring.IsFormerAgent(r.Op.Key.Pact, by.Site, by.Agent) {
 		return false
 	}
-	_, readable := e.OpenLink(r) // an agent may move to another name with its recovery key
+	// A readable link is this agent's own, because an agent may move to another name with its recovery key.
+	_, readable := e.OpenLink(r)
 	return !readable
 }
 

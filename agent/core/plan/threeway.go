@@ -7,14 +7,17 @@ import (
 	"github.com/entente-sync/entente/crdt/value/align"
 )
 
-// MergeText returns base with the changes of both a and b. If they changed the same words differently,
-// it instead returns the numbers of the affected lines of base, starting at 1. The result does not
-// depend on the order of a and b.
+// This file merges two concurrent edits of a text. The edits are first aligned with their base by lines. Lines that both edits
+// have changed are then merged by words.
+
+// MergeText returns base with the changes of both a and b. If a and b have changed the same words differently, it instead returns
+// the numbers of the affected lines of base, starting at 1. The result does not depend on the order of a and b.
 func MergeText(base, a, b string) (merged string, clashes []int) {
 	if a > b { // makes the result symmetric
 		a, b = b, a
 	}
-	m := &align.Matcher{} // one budget for the whole merge
+	// All alignments share one matcher, so that the whole merge has one budget of work.
+	m := &align.Matcher{}
 	lines := func(at int, base, a, b []string) []string {
 		if len(base) == 0 {
 			return mergeInsertions(m, a, b)

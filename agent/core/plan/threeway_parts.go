@@ -9,9 +9,11 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// MergeParts merges two edits of a map, such as an address or one item, entry by entry. Null is the same
-// as an empty map. If both changed an entry differently, the result has that of a, and clashes
-// lists its name.
+// This file merges two concurrent edits, a and b, of a structured value: an address, or a list of items such as the lines of an
+// order. An address or an item is a map, whose entries are called parts. base is the value that both edits started from.
+
+// MergeParts merges two edits of a map, such as an address or one item, part by part. Null is the same as an empty map. If both
+// edits have changed a part differently, the result has the value from a, and clashes lists the part's name.
 func MergeParts(base, a, b value.Value) (merged value.Value, clashes []string) {
 	out := map[string]value.Value{}
 	for _, name := range lists.SortedSet(slices.Concat(a.Keys(), b.Keys())) {
@@ -32,13 +34,16 @@ func MergeParts(base, a, b value.Value) (merged value.Value, clashes []string) {
 	return value.Map(out), clashes
 }
 
-// RemovedParts is the clash of an item that one side removed and the other changed.
+// RemovedParts stands in a list of clashes for an item that one side removed and the other side changed.
 const RemovedParts = ""
 
-// MergeItems merges two edits of a list of maps, item by item and with [MergeParts]. The items are matched by
-// [PairItems]. Items that both sides added are one item if they are equal or have the same key, unless
-// that is empty. clashes lists the names of the parts that both sides changed differently, and
-// [RemovedParts]; for those, the result follows a.
+// MergeItems merges two edits of a list of maps. It matches the items with [PairItems], and merges each item with [MergeParts].
+// key names the parts that identify an item.
+//
+// If both sides have added an item, the two become one item if they are equal, or have the same key and that key is not empty.
+//
+// clashes lists the names of the parts that both sides have changed differently. It has [RemovedParts] if one side removed an
+// item that the other side changed. In each clash, the result follows a.
 func MergeItems(key []crdt.Field, base, a, b []value.Value) (merged []value.Value, clashes []string) {
 	add := func(item value.Value, names []string) {
 		if clashes = append(clashes, names...); !item.IsNull() {
@@ -47,8 +52,8 @@ func MergeItems(key []crdt.Field, base, a, b []value.Value) (merged []value.Valu
 	}
 	inA, inB := PairItems(key, base, a), PairItems(key, base, b)
 	for i, old := range base {
-		// An item that merely lost parts does not count as changed: a site that maps only some
-		// parts cannot restore the others for an item that the pact no longer has.
+		// An item that has merely lost parts does not count as changed. A site that maps only some parts cannot restore the
+		// unmapped parts of an item that the pact no longer has.
 		switch x, y := inA[i], inB[i]; {
 		case x >= 0 && y >= 0:
 			add(MergeParts(old, a[x], b[y]))
@@ -71,9 +76,9 @@ func MergeItems(key []crdt.Field, base, a, b []value.Value) (merged []value.Valu
 	return append(merged, unpaired(b, inB)...), lists.SortedSet(clashes)
 }
 
-// PairItems returns for each item of from the index of the same item in to, or -1. Items are the same if
-// they have equal values for the parts in key. Where several have one key, those that agree in
-// their other parts are paired first, and the rest in order of occurrence.
+// PairItems returns for each item of from the index of the same item in to, or -1. Two items are the same if they have equal
+// values for the parts in key. If several items have the same key, the items that also agree in their other parts are paired
+// first. The rest are paired in order of occurrence.
 func PairItems(key []crdt.Field, from, to []value.Value) []int {
 	free := map[string][]int{}
 	for j, item := range to {
@@ -112,6 +117,7 @@ func MergeElements(list value.Value) []value.Value {
 	return out
 }
 
+// keyOf returns the values of an item's key parts, encoded as one string.
 func keyOf(key []crdt.Field, item value.Value) string {
 	var b []byte
 	for _, name := range key {

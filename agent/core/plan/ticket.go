@@ -11,8 +11,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// IsClosed reports whether the system has closed the linked record for good, according to its last read. Such a record is
-// still sent, because it may be new to the sync or have a comment redacted, but nothing new is written to it.
+// This file has the rules that only tickets need: closed tickets, ticket numbers, the intro at the top of a copy's description,
+// and the notes that users get about a one-way copy or a deleted ticket.
+
+// IsClosed reports whether the system has closed the linked record for good, according to the record's last read. Nothing new is
+// written to such a record. Its changes are still sent, because the record may be new to the sync, or a user may redact a
+// comment.
 func IsClosed(p *Planner) bool {
 	if p.Rec != nil {
 		return p.Rec.Final
@@ -22,7 +26,7 @@ func IsClosed(p *Planner) bool {
 	return e.Closed
 }
 
-// NumberOf returns the register in which the system publishes the record's number, and its value.
+// NumberOf returns the key of the register in which the system publishes the record's number, and the value to publish.
 func NumberOf(p *Planner) (crdt.Key, value.Value) {
 	n := model.Number{Number: p.LocalName(), URL: p.Rec.URL}
 	if p.Sys.HasTickets() {
@@ -32,8 +36,8 @@ func NumberOf(p *Planner) (crdt.Key, value.Value) {
 	return p.Key(crdt.NumberField(p.Config.Site, p.System)), n.Value()
 }
 
-// requesterOf returns the person whom the record's copies name. Like the author of a comment, that person is shared only if
-// the binding sends comments.
+// requesterOf returns the person whom the record's copies name as the requester, or the zero Author. Like the author of a
+// comment, the requester is shared only if the binding sends comments.
 func requesterOf(p *Planner) wording.Author {
 	sendsComments := slices.ContainsFunc(p.Sys.Binding.Collections(), func(r model.CollectionRule) bool {
 		return r.Collection() == connectors.Comments && r.SendsAny()
@@ -46,7 +50,8 @@ func requesterOf(p *Planner) wording.Author {
 	case !sendsComments, who.Automation:
 	case !who.Self:
 		return wording.Author{Name: who.Name, Customer: who.Customer}
-	case hasIntros && len(p.Origin.Links) > 0 && p.ID == p.LocalID(): // it is a copy from another sync
+	case hasIntros && len(p.Origin.Links) > 0 && p.ID == p.LocalID():
+		// The ticket is a copy from another sync, so its intro names the real requester.
 		requester := wording.RequesterIn(b.Intro(p.Rec.Fields))
 		requester.Customer = requester.Customer || p.IsCustomersTicket()
 		return requester
@@ -59,13 +64,15 @@ func (rc *Context) IsCustomersTicket() bool {
 	return slices.ContainsFunc(rc.Origin.Links, func(l NeighborLink) bool { return l.Role == model.RoleProvider })
 }
 
-// withIntro returns the value v of the field f for a new copy. A description begins with its requester and its original.
+// withIntro returns the value v of the field f for a new copy. If f is the description, the result begins with an intro, which
+// names the requester and the original ticket. Any other field keeps v.
 func withIntro(p *FieldPlanner, f crdt.Field, v value.Value) value.Value {
 	if f != p.Sys.IntroField {
 		return v
 	}
 	registers, origin := p.Registers(p.Key("")), p.Life(p.ID).Op.Author
-	var first crdt.Op // the original's number is the first that its site has published
+	// The original's number is the first number that the original's site has published.
+	var first crdt.Op
 	for _, name := range registers.Fields(func(name crdt.Field) bool {
 		site, system, ok := name.NumberOf()
 		return ok && site == origin.Site && (site != p.Config.Site || system != p.System)
@@ -83,23 +90,26 @@ func withIntro(p *FieldPlanner, f crdt.Field, v value.Value) value.Value {
 	return value.Text(wording.WithIntro(intro, v.AsText()))
 }
 
-// IsOneWayCopy reports whether the system sends nothing, although its users may expect that their comments are heard. Nobody
-// expects that of an upstream project.
+// IsOneWayCopy reports whether the system sends nothing, although its users may expect that their comments reach the other side.
+// It is false for a system that tracks an upstream project, because nobody expects an upstream project to read the comments.
 func (rc *Context) IsOneWayCopy() bool {
 	b := rc.Sys.Binding
 	return rc.Sys.Role != model.RoleTracker && !slices.ContainsFunc(b.Fields(), b.Sends) && !slices.ContainsFunc(b.Collections(), model.CollectionRule.SendsAny)
 }
 
-// IsUnheard reports whether the comment c on a one-way copy was probably meant for the other side, and is recent enough to tell
-// its author that it stays here. A customer could not read that note.
+// IsUnheard reports whether the author of the comment c on a one-way copy should get a note that the comment is not sent. That is
+// so if the comment was probably meant for the other side, and is recent. A customer gets no note, because a customer could not
+// read it.
 func IsUnheard(c *connectors.Entry, nowMillis int64) bool {
 	const maxAge = 24 * time.Hour
 	return !c.Internal && !c.Author.Self && !c.Author.Automation && !c.Author.Customer && nowMillis-model.Millis(c.At) < maxAge.Milliseconds()
 }
 
-// EndsQuietly reports whether the hold with the given code, which reports that the linked record has disappeared, needs no
-// operator. Deleting a ticket is ordinary, and the users of its counterparts get a note. Once more tickets have disappeared
-// within an hour than the brake for deletes allows, the holds alert.
+// EndsQuietly reports whether the hold with the given code, which says that the linked record has disappeared, needs no operator.
+// Deleting a ticket is ordinary, and the users of its counterparts get a note.
+//
+// Each new quiet hold counts toward the brake for deletes. Once more tickets have disappeared within an hour than the brake
+// allows, further holds alert an operator.
 func EndsQuietly(p *Planner, code string) bool {
 	if h, _ := p.Hold(p.ID, ""); h.Code == code {
 		return h.Quiet

@@ -10,13 +10,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A status that requires workflow transitions is written one transition at a time, each an ordinary
-// write with its own intent. The shadow stores an intermediate status with the version from before
-// the first transition. So Capture sees no edit, Update sees a newer register and writes the next
-// transition, and a user's edit meanwhile is based on the old version.
+// This file handles a status that can only be reached through workflow transitions, as when a Jira issue must pass In Progress on
+// its way from To Do to Done.
+//
+// The agent writes one transition at a time, each as an ordinary write with its own intent. The shadow stores an intermediate
+// status with the version from before the first transition. So Capture sees no edit, and Update sees a newer register and writes
+// the next transition. If a user edits the status meanwhile, that edit is based on the old version.
 
-// nextTransition returns the next write on the path to the version toward, whose final values are
-// goal, and records it in the shadow. A path never visits a status twice, so it always ends.
+// nextTransition returns the next write on the path to a version, and records the step in the shadow. toward is the ID of that
+// version, and goal has its local values. For a field without transitions, the result is goal. A path never visits a status
+// twice, so it always ends.
 func nextTransition(p *FieldPlanner, f crdt.Field, toward crdt.OpID, goal model.Tuple) (model.Tuple, *model.Problem) {
 	b := p.Sys.Binding
 	if !b.UsesTransitions(f) {
@@ -63,7 +66,8 @@ func statusValue(p *FieldPlanner, f crdt.Field, local model.Tuple) value.Value {
 // atMillis on the system's clock.
 func recordIntermediateStatus(p *FieldPlanner, f crdt.Field, observed model.Tuple, atMillis int64) {
 	sh := editField(p, f)
-	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
+	// During a revert, the target is the shadow's own version. The shadow then keeps the values that are to be written back.
+	if sh.Transition.Target != sh.Version.ID {
 		sh.Observed, sh.Unshared, sh.Reverting = shadow.ValuesOf(observed), "", ""
 	} else {
 		sh.Reverting = observed.Digest()
@@ -78,8 +82,8 @@ func isVisitedStatus(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	return path != nil && slices.ContainsFunc(path.Visited, statusValue(p, f, observed).Equal)
 }
 
-// holdStuckTransition holds a field whose transition was reverted. It clears the visited statuses,
-// so that a retry may take the same path.
+// holdStuckTransition holds a field whose transition the system has undone. It clears the visited statuses, so that a retry may
+// take the same path.
 func holdStuckTransition(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.Tuple) {
 	recordIntermediateStatus(p, f, observed, p.systemNow())
 	sh := editField(p, f)
@@ -90,8 +94,8 @@ func holdStuckTransition(p *FieldPlanner, f crdt.Field, w FieldWrite, observed m
 	})
 }
 
-// isInitialStatus reports whether observed is the status at which the transition path of a record
-// created by the agent starts: the one in on_create, or any if that sets none.
+// isInitialStatus reports whether observed is the status at which a copy starts its path of transitions. That is the status under
+// on_create. If on_create sets no status, any status counts.
 func isInitialStatus(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	return p.Sys.Binding.UsesTransitions(f) && model.EqualTuple(observed, model.Overlay(observed, shadow.TupleFrom(p.Sys.Binding.OnCreate())))
 }

@@ -11,7 +11,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
-// UnguardedFields returns the unguarded fields of w, or nil if the system guards all of them.
+// This file keeps an update from overwriting a change that a user makes between the agent's read and its write. The driver checks
+// a field again just before the write, unless the system guards the field. A counter is written as a delta, such as +3, where
+// possible.
+
+// UnguardedFields returns the fields of w that the system does not guard against a concurrent change, with the values that the
+// read had. It returns nil if the system guards all fields of w.
 func UnguardedFields(rc *Context, w *connectors.Write) *effect.Unguarded {
 	var u *effect.Unguarded
 	for name := range w.Fields {
@@ -25,8 +30,8 @@ func UnguardedFields(rc *Context, w *connectors.Write) *effect.Unguarded {
 	return u
 }
 
-// ConvertToDeltas replaces the counters in an update with deltas where the system accepts those. It
-// reports whether an absolute number remains that only the revision check protects.
+// ConvertToDeltas replaces the counters in an update with deltas, where the system accepts deltas. replaces is true if a counter
+// without a history is still written as an absolute number. Only a check of the revision then protects a concurrent change.
 func ConvertToDeltas(rc *Context, w *connectors.Write) (replaces bool) {
 	for _, f := range rc.Sys.Binding.Fields() {
 		if !model.IsCounter(rc.Pact, f) {
@@ -47,9 +52,9 @@ func ConvertToDeltas(rc *Context, w *connectors.Write) (replaces bool) {
 	return replaces
 }
 
-// SeparateDeltas keeps the counters that a system takes as idempotent deltas out of an update of
-// other fields, because only an update without other content can be repeated. The counters follow
-// in the next one. It reports whether in consists of such counters.
+// SeparateDeltas applies to a system that takes counters as idempotent deltas. If the update in has other fields too,
+// SeparateDeltas removes these counters from it, because only an update without other content can be repeated. The counters
+// follow in the next update. The result is true if in consists only of such counters.
 func SeparateDeltas(rc *Context, in *Intent) bool {
 	caps := &rc.Sys.Capabilities
 	if !caps.IdempotentDeltas {
@@ -65,7 +70,7 @@ func SeparateDeltas(rc *Context, in *Intent) bool {
 	return others.Len() == 0
 }
 
-// withoutRefs removes the wrapper that translates references from b, if it has one.
+// withoutRefs returns b without the wrapper that translates references. It returns b itself if b has no such wrapper.
 func withoutRefs(b model.Binding) model.Binding {
 	switch b := b.(type) {
 	case *refBinding:

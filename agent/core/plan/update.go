@@ -8,7 +8,11 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
 )
+
+// This file decides which fields of a linked record get the pact's values. It starts at [Update], and decides each scalar field
+// in two steps. [Pending] says whether the pact's version may be applied now, and [Write] says whether its value needs a write.
 
 // FieldWrites has the planned write of each field of a create or an update.
 type FieldWrites = shadow.SortedMap[crdt.Field, FieldWrite]
@@ -21,6 +25,8 @@ func Update(p *FieldPlanner, unsettled Unsettled, deferred []crdt.Field) FieldWr
 	return updateFields(p, deferred)
 }
 
+// updateFields plans the write of all fields but the deferred fields. A field that depends on a status, such as a resolution, is
+// planned last, and waits until the write reaches that status. While the shadow has SplitWrites, the write gets only one field.
 func updateFields(p *FieldPlanner, deferred []crdt.Field) (write FieldWrites) {
 	update := func(f crdt.Field) {
 		if w, ok := KindOf(p.Pact, f).update(p, f); ok && (write.Len() == 0 || !p.Shadow.SplitWrites) {
@@ -48,6 +54,7 @@ func updateFields(p *FieldPlanner, deferred []crdt.Field) (write FieldWrites) {
 	return write
 }
 
+// update implements [Kind].
 func (scalar) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	if awaitsClearing(p, f) {
 		return planClearing(p, f)
@@ -81,8 +88,8 @@ func IsCurrent(p *FieldPlanner, unsettled Unsettled) bool {
 	return len(unsettled.Reverts) == 0 && !slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool { return !isCurrent(p, f) })
 }
 
-// isCurrent reports whether f has the pact's version, and neither a revert nor a refresh can be due. That
-// is true of most fields.
+// isCurrent reports whether f has the pact's version, and no other write of f can be due: a revert, the clearing of a discarded
+// value, or a refresh of image links. That is true of most fields.
 func isCurrent(p *FieldPlanner, f crdt.Field) bool {
 	if isOutdated(p, f) || p.pass.unsettled.Reverts[f] != nil || awaitsClearing(p, f) {
 		return false
@@ -90,16 +97,23 @@ func isCurrent(p *FieldPlanner, f crdt.Field) bool {
 	return len(p.Rec.Attachments()) == 0 || p.PactField(f).Type != pact.TypeRichText
 }
 
-// Pending describes a field that may need a write. It leaves out the values, because converting a
-// reference registers it as waiting for its target; see [Write] for the second step.
+// Pending describes a field that may need a write. It leaves out the values, because converting a reference has a side effect:
+// the record then waits for the reference's target. See [Write] for the second step.
 type Pending struct {
-	Receives  bool // the binding writes the field, and the system can do so safely
-	Observed  bool // the system returned the field
-	Version   Version
-	Debounced bool // a local edit is being debounced
-	Revert    bool // the local value is to be set back
-	Held      bool // a hold blocks the pact's version
-	AwaitsHub bool // the hub has not yet accepted a local edit that the write would replace
+	// Receives is true if the binding writes the field, and the system can do so safely.
+	Receives bool
+	// Observed is true if the read has returned the field.
+	Observed bool
+	// Version compares the pact's version with the shadow's version.
+	Version Version
+	// Debounced is true if a local edit is being debounced.
+	Debounced bool
+	// Revert is true if the local value is to be set back.
+	Revert bool
+	// Held is true if a hold blocks the pact's version.
+	Held bool
+	// AwaitsHub is true if the hub has not yet accepted a local edit that the write would replace.
+	AwaitsHub bool
 }
 
 // PlanAction is the decision about a [Pending] field.
@@ -131,7 +145,8 @@ func (p Pending) Decide() PlanAction {
 	return PlanApply
 }
 
-// inspectPending gathers the facts about a field whose version in the pact is r. awaited is set if AwaitsHub is.
+// inspectPending gathers the facts about a field whose version in the pact is r. If facts.AwaitsHub is true, awaited is the local
+// edit that the write waits for.
 func inspectPending(p *FieldPlanner, f crdt.Field, r *Register) (facts Pending, awaited *outbox.Entry) {
 	b := p.Sys.Binding
 	facts = Pending{
@@ -152,35 +167,38 @@ type Version int
 
 // Results of the comparison.
 const (
-	VersionNone Version = iota // the pact has no value
-	VersionOlder
-	VersionSame
-	VersionNewer
+	VersionNone  Version = iota // the pact has no value
+	VersionOlder                // the pact's version is older than the shadow's version
+	VersionSame                 // the shadow has the pact's version
+	VersionNewer                // the pact's version is newer than the shadow's version
 )
 
-// compareVersion compares the version in r with that of a shadow.
+// compareVersion compares the pact's version in r with the version v of a shadow.
 func compareVersion(r *Register, v shadow.Version) Version {
 	switch {
 	case r.IsZero():
 		return VersionNone
 	case r.Op.ID() == v.ID:
 		return VersionSame
-	case r.Op.Stamp < v.Stamp, r.Op.Stamp == v.Stamp && r.Op.Author.Compare(v.ID.Author) < 0: // a restored hub lacks v
+	case r.Op.Stamp < v.Stamp, r.Op.Stamp == v.Stamp && r.Op.Author.Compare(v.ID.Author) < 0:
+		// This happens if the hub was restored from a backup, and lacks v.
 		return VersionOlder
 	}
 	return VersionNewer
 }
 
-// planVersion converts the value in r, and returns the write that gives it to f.
+// planVersion converts the value in r, and returns the write that gives the value to f. ok is false if there is no write: the
+// field already has the value, is held, or must wait.
 func planVersion(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	problem := r.Problem
 	if awaitsKey(problem) || awaitsKey(p.Inputs[f].Problem) || awaitsPair(p, f, r) {
 		return w, false
 	}
 	var writes model.Tuple
-	equivalent := problem == nil && !isDerived(p, f) && convertsTo(p, f, observed, r.Value) && !(f.IsPart() && len(outdatedItems(p.Sys.Binding, f)) > 0)
+	equivalent := problem == nil && isEquivalentTo(p, f, observed, r.Value)
 	if equivalent && p.Shadow.Field(f).WroteMillis > 0 && len(meaningsOf(p, f, observed)) > 1 {
-		equivalent = needsNoWrite(p, f, r.Value, observed) // the agent may have written it for a pair, which has ended
+		// The local value has several meanings. The agent may have written it for a pair of statuses that has since been removed.
+		equivalent = needsNoWrite(p, f, r.Value, observed)
 	}
 	if problem == nil && !equivalent {
 		writes, problem = put(p, f, r.Value, p.Rec.Fields)
@@ -193,7 +211,8 @@ func planVersion(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Registe
 	changed := model.ChangedValues(writes, p.Rec.Fields)
 	decision := Write{Equivalent: equivalent, Unmappable: problem != nil, Changes: len(changed) > 0}.Decide()
 	if p.pass.fromShadow && decision != WriteValue {
-		return w, false // only a write shows whether the shadow is current
+		// The record was not read, and only a write would show whether the shadow is current.
+		return w, false
 	}
 	switch decision {
 	case WriteHold:
@@ -207,11 +226,20 @@ func planVersion(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Registe
 	return admitWrite(p, f, observed, changed, r)
 }
 
+// isEquivalentTo reports whether the local values of f already represent the pact value v. That is never true of a derived field,
+// or of a set element with an item that refers to an outdated record.
+func isEquivalentTo(p *FieldPlanner, f crdt.Field, observed model.Tuple, v value.Value) bool {
+	return !isDerived(p, f) && convertsTo(p, f, observed, v) && !(f.IsPart() && len(outdatedItems(p.Sys.Binding, f)) > 0)
+}
+
 // Write describes the result of converting the pact's value for a system.
 type Write struct {
-	Equivalent bool // the local value already converts to the pact's value
-	Unmappable bool // the pact's value is invalid, or the binding cannot convert it
-	Changes    bool // the converted value differs from the local one
+	// Equivalent is true if the local value already converts to the pact's value.
+	Equivalent bool
+	// Unmappable is true if the pact's value is invalid, or the binding cannot convert it.
+	Unmappable bool
+	// Changes is true if the converted value differs from the local value.
+	Changes bool
 }
 
 // WriteAction is the decision about a [Write].
@@ -237,14 +265,16 @@ func (w Write) Decide() WriteAction {
 	return WriteValue
 }
 
-// admitWrite returns the write of the version in r, or the next transition toward it. It holds the
-// field instead if the brake is engaged or there is no transition.
+// admitWrite returns the write of the version in r, or the next transition toward that version. changed has the local values to
+// write. If the brake is engaged or no transition is available, admitWrite holds the field and returns false.
 func admitWrite(p *FieldPlanner, f crdt.Field, observed, changed model.Tuple, r *Register) (w FieldWrite, ok bool) {
-	if !p.pass.fromShadow && applyIncomingBrake(p, f, r.Op.ID()) { // UpdateFromShadow applies it once it has planned all fields
+	// Without a read, the brake is skipped here. UpdateFromShadow applies it once it has planned all fields.
+	if !p.pass.fromShadow && applyIncomingBrake(p, f, r.Op.ID()) {
 		return w, false
 	}
 	changed, problem := nextTransition(p, f, r.Op.ID(), changed)
-	if problem != nil { // the system may offer a transition later, as when a subtask is closed
+	if problem != nil {
+		// The write is retried, because the system may offer a transition later, as when a subtask is closed.
 		p.Refuse(incomingHold(p, f, r.Op.ID(), problem), model.RefusalCause{Parent: p.Shadow.ID, Subject: string(f)})
 		return w, false
 	}

@@ -11,7 +11,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
-// MapsTo reports whether local values of f convert to the pact's value, or stand for it. The plan has only needs.
+// This file compares values: local values with a pact value, or two local values of one field.
+//
+// Local values "convert to" the pact value that the binding's Get returns for them. A value of an enum may also "stand for"
+// further pact values. For example, the status Waiting may stand for both "open" and "in progress".
+
+// MapsTo reports whether local values of f convert to the pact's current value, or stand for it.
 func MapsTo(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	p = newPass(p)
 	return mapsTo(p, f, local, desiredRegister(p, f))
@@ -26,6 +31,7 @@ func Equivalent(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	return equivalent(p, f, a, b)
 }
 
+// equivalent is [Equivalent] with the planner's own binding, which translates references.
 func equivalent(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	return model.EqualNormalized(a, b, a.Names()) || sameConverted(p, f, a, b)
 }
@@ -36,14 +42,16 @@ func hasValue(r *Register, val value.Value) bool {
 	return ok && wanted.Equal(val)
 }
 
-// mapsTo reports whether local values of f convert to the value of r, or stand for it.
+// mapsTo reports whether local values of f convert to the value of r, or stand for it. A derived field, which an expression
+// computes from shared values, maps to r if a write would not change it.
 func mapsTo(p *FieldPlanner, f crdt.Field, local model.Tuple, r *Register) bool {
 	wanted, ok := r.readable()
 	if !ok {
 		return false
 	}
 	if isDerived(p, f) {
-		_, loaded := p.Inputs[f] // not while an operator links a record
+		// The inputs are not loaded while an operator links a record.
+		_, loaded := p.Inputs[f]
 		return loaded && needsNoWrite(p, f, wanted, local)
 	}
 	val, problem := p.Sys.Binding.Get(f, local)
@@ -59,7 +67,7 @@ func convertsTo(p *FieldPlanner, f crdt.Field, local model.Tuple, val value.Valu
 	return problem == nil && converted.Equal(val)
 }
 
-// meaningsOf returns [model.EnumBinding.Meanings] for local values of f.
+// meaningsOf returns the pact values that local values of f stand for, or nil if f is not an enum with a table.
 func meaningsOf(p *FieldPlanner, f crdt.Field, local model.Tuple) []value.Value {
 	if b, ok := enumBinding(p); ok {
 		return b.Meanings(f, local)
@@ -73,7 +81,8 @@ func standsFor(p *FieldPlanner, f crdt.Field, local model.Tuple, val value.Value
 	return ok && slices.ContainsFunc(b.Meanings(f, local), b.Known(f, val).Equal)
 }
 
-// keepsMeaning reports whether after, which converts to val, stands for every value that before does.
+// keepsMeaning reports whether the local values after still stand for every pact value that the local values before stood for.
+// val is the pact value that after converts to.
 func keepsMeaning(p *FieldPlanner, f crdt.Field, before, after model.Tuple, val value.Value) bool {
 	old := meaningsOf(p, f, before)
 	if len(old) == 0 {
@@ -98,12 +107,12 @@ func differsOnlyInForm(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	return model.EqualNormalized(a, b, p.Locals(f)) || sameConverted(p, f, a, b)
 }
 
-// sameConverted reports whether both local values convert to the same pact value, if f has a type
-// that systems parse and return in their own encoding: rich text, a structured value, a set element, or the
-// value of an SQL column.
+// sameConverted reports whether both local values convert to the same pact value, or are the same JSON document. It applies only
+// to the types that systems parse and return in their own encoding: rich text, a structured value, a set element, or the value of
+// an SQL column. For other types it is false.
 func sameConverted(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	field, ok := p.Pact.Field(f)
-	parsed := ok && (field.Type == pact.TypeRichText || field.Type == pact.TypeMoney || field.Type.HasParts() || field.Exact || hasSQLForm(a) || hasSQLForm(b))
+	parsed := ok && (hasParsedType(field) || hasSQLForm(a) || hasSQLForm(b))
 	if _, isElement := f.ElementOf(); !parsed && !isElement {
 		return false
 	}
@@ -111,7 +120,12 @@ func sameConverted(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
 	return problem == nil && convertsTo(p, f, b, first) || sameDocuments(a, b)
 }
 
-// hasSQLForm reports whether local values have a form that only a database returns.
+// hasParsedType reports whether systems parse the values of a field, and may return them in another encoding.
+func hasParsedType(field *pact.Field) bool {
+	return field.Type == pact.TypeRichText || field.Type == pact.TypeMoney || field.Type.HasParts() || field.Exact
+}
+
+// hasSQLForm reports whether local values have a form that only a database returns: an SQL literal, or an empty text.
 func hasSQLForm(local model.Tuple) bool {
 	for _, v := range local.All() {
 		if literal.Contains(v) || v.Kind() == value.KindText && v.AsText() == "" {
@@ -126,9 +140,8 @@ func sameDocuments(a, b model.Tuple) bool {
 	return len(a) > 0 && maps.EqualFunc(a.Map(), b.Map(), literal.SameJSON)
 }
 
-// valueIgnored reports whether the system stored a different value from the written one, not just a
-// normalized form. For example, some systems give every new record the initial status and accept
-// another one only in an update.
+// valueIgnored reports whether the system has stored another value than the written value want, and not just a normalized form.
+// For example, some systems give every new record the initial status, and accept another status only in an update.
 func valueIgnored(p *FieldPlanner, f crdt.Field, observed, want model.Tuple) bool {
 	if _, ok := p.Pact.FieldForRegister(f); !ok || isFreeText(p, f) || sameDocuments(observed, want) {
 		return false
@@ -141,7 +154,10 @@ func valueIgnored(p *FieldPlanner, f crdt.Field, observed, want model.Tuple) boo
 	if problem == nil && hasParts(p, f) {
 		return val.IsNull() && !wanted.IsNull() // systems normalize parts, and fill in defaults
 	}
-	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted) && !isSubstitute(p, f, val, wanted)
+	if problem != nil {
+		return !problem.Keep
+	}
+	return !val.Equal(wanted) && !isSubstitute(p, f, val, wanted)
 }
 
 // differsInSubstance reports whether two local values of f are texts with other letters or digits, or other dates. No
@@ -205,7 +221,7 @@ func WithUnmappedParts(b model.Binding, p *pact.Pact, f crdt.Field, val value.Va
 	return field.SortItems(items)
 }
 
-// addUnmapped returns the map v with those entries of full that it lacks and that are not mapped.
+// addUnmapped returns the map v, together with the entries of full that v lacks and whose names are not in mapped.
 func addUnmapped(v, full value.Value, mapped []string) value.Value {
 	parts := map[string]value.Value{}
 	for _, name := range full.Keys() {

@@ -10,6 +10,9 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file has the methods by which a rule makes a record wait: it queues the record for later, opens a hold, or applies a
+// brake.
+
 // Item returns the work item of the record: its read if it has a local key, and otherwise its create.
 func (p *Planner) Item() model.Item {
 	switch {
@@ -27,7 +30,7 @@ func (p *Planner) Enqueue(it model.Item) { p.Do(Wait{Place: Place{p.System, it},
 // Requeue queues the record again, as due now.
 func (p *Planner) Requeue() { p.Enqueue(p.Item()) }
 
-// WaitUntil queues the record again for a time. reason says what it waits for.
+// WaitUntil queues the record again, as due at atMillis. reason tells an operator what the record waits for.
 func (p *Planner) WaitUntil(atMillis int64, reason string) {
 	p.Do(Wait{Place: Place{p.System, p.Item()}, AtMillis: atMillis, Reason: reason})
 }
@@ -40,20 +43,23 @@ func (p *Planner) WaitBriefly(reason string) {
 // WaitLonger is like WaitBriefly, but each further call for the record waits longer.
 func (p *Planner) WaitLonger(reason string) { p.BackOff(p.Attempts, 0, reason) }
 
-// BackOff queues the record again after a number of failed attempts, but no sooner than after least.
+// BackOff queues the record again, with a delay that grows with the number of failed attempts. The delay is no shorter than
+// least.
 func (p *Planner) BackOff(attempts uint64, least time.Duration, reason string) {
 	p.Do(Wait{Place: Place{p.System, p.Item()}, AtMillis: p.Now + least.Milliseconds(), Backoff: true, Attempts: attempts, Reason: reason})
 }
 
-// OpenHold opens a hold in the system, and replaces any on the same field.
+// OpenHold opens a hold in the system, and replaces any other hold on the same field.
 func (p *Planner) OpenHold(h model.Hold) {
 	old, _ := p.Hold(h.Record, h.Field)
-	if h.System, h.SinceMillis = p.System, old.SinceMillis; h != old { // every read finds a hold again, and a record may have thousands
+	if h.System, h.SinceMillis = p.System, old.SinceMillis; h != old {
+		// Only a changed hold is stored. Every read finds the same holds again, and a record may have thousands of them.
 		setHold(p, h)
 		p.Do(OpenHold{h})
 	}
 }
 
+// setHold puts h into the planner's copy of the facts, and charges it to the step's budget. It adds no action.
 func setHold(p *Planner, h model.Hold) {
 	r := p.edit(h.Record)
 	r.Holds = r.Holds.With(h, p.Now)
@@ -65,11 +71,13 @@ func (p *Planner) Refuse(h model.Hold, cause model.RefusalCause) {
 	h.System = p.System
 	p.Do(Refuse{h, cause})
 	p.edit(cause.Parent).Holds.Watched = true
-	h.Refusal = model.Refusal{Group: "new", Parent: cause.Parent} // the next stage has the rest
+	// This refusal is a placeholder. The next stage loads the complete refusal from the store.
+	h.Refusal = model.Refusal{Group: "new", Parent: cause.Parent}
 	setHold(p, h)
 }
 
-// Release retries a refused write, and reports whether it did; see waits.Release.
+// Release retries a refused write; see waits.Release. It reports false if the write may not be retried now, or if an operator has
+// discarded the change.
 func (p *Planner) Release(h model.Hold) bool {
 	if !h.MayRelease(p.Now) {
 		return false
@@ -80,7 +88,7 @@ func (p *Planner) Release(h model.Hold) bool {
 	return !p.IsSkipped(&h)
 }
 
-// CloseHold closes a hold, if there is one.
+// CloseHold closes the hold of a field, or of the whole record or entry if f is "". It does nothing if no such hold is open.
 func (p *Planner) CloseHold(id crdt.RecordID, f crdt.Field) {
 	if slices.ContainsFunc(p.Record(id).Holds.Open, func(h *model.Hold) bool { return h.Field == f }) {
 		r := p.edit(id)
@@ -97,7 +105,7 @@ func (p *Planner) CloseHoldWithCode(id crdt.RecordID, codes ...string) {
 	}
 }
 
-// Decide stores a decision on the hold of a field, or deletes the last one if d is undecided.
+// Decide stores a decision on the hold of a field, or deletes the stored decision if d is undecided.
 func (p *Planner) Decide(id crdt.RecordID, d model.Decision) {
 	r := p.edit(id)
 	r.Holds = r.Holds.WithDecision(d)
@@ -111,8 +119,8 @@ func (p *Planner) DropApproval(id crdt.RecordID, f crdt.Field) {
 	}
 }
 
-// useApproval reports whether an operator has approved the change that h would hold. The approval of an outgoing change is used up.
-// That of an incoming one stays until it is written, because the write may fail.
+// useApproval reports whether an operator has approved the change that h would hold. The approval of an outgoing change is used
+// up. The approval of an incoming change stays until the change is written, because the write may fail.
 func useApproval(p *Planner, h *model.Hold) bool {
 	approved := p.Record(h.Record).Holds.Approval(h.Field).Approves(h)
 	if approved && h.Outgoing {
@@ -121,7 +129,8 @@ func useApproval(p *Planner, h *model.Hold) bool {
 	return approved
 }
 
-// HoldUnlessApproved opens h, a hold that only an operator can end, and reports whether it did.
+// HoldUnlessApproved opens h, a hold that only an operator can end, unless an operator has already approved the change. It
+// reports whether it has opened the hold.
 func (p *Planner) HoldUnlessApproved(h model.Hold) bool {
 	if useApproval(p, &h) {
 		return false
@@ -130,7 +139,8 @@ func (p *Planner) HoldUnlessApproved(h model.Hold) bool {
 	return true
 }
 
-// HoldUnrecognized is HoldUnlessApproved for a record or entry that may be a late write, if suspect is set or it is held already.
+// HoldUnrecognized holds a record or entry that a late write of the agent may have made, and reports whether it is held. It does
+// so if suspect is true, or if the hold is open already. An operator's approval ends the hold; see [Planner.HoldUnlessApproved].
 func (p *Planner) HoldUnrecognized(h model.Hold, suspect bool) bool {
 	h.Code, h.Outgoing = model.CodeUnrecognized, true
 	old, _ := p.Hold(h.Record, h.Field)

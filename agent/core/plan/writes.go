@@ -13,8 +13,16 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// WaitsBeforeRetry reports whether in is an ambiguous write that makes a duplicate if it
-// takes effect twice.
+// This file keeps track of the agent's writes to a system.
+//
+// A record has at most one open write, which is its [Intent]. A write is ambiguous if the agent got no clear answer, as after a
+// timeout. If its effect is not visible by the [AmbiguityDeadline], the agent gives it up. It is then kept as an unconfirmed
+// write, so that the agent still recognizes the effect if the system performs the write late.
+//
+// The end of the file decides which writes are quiet: content from a backfill is written without notifying users.
+
+// WaitsBeforeRetry reports whether in is an ambiguous write that would make a duplicate if it took effect twice. Such a write
+// adds an entry, or creates a record in a system without idempotent creates.
 func WaitsBeforeRetry(in *Intent, c *connectors.Capabilities) bool {
 	return in.Ambiguous() && (in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate)
 }
@@ -30,17 +38,17 @@ func WorkItem(in *Intent) model.Item {
 // UnconfirmedRetention is how long after System.AmbiguousWait an unconfirmed write is kept.
 const UnconfirmedRetention = 24 * time.Hour
 
-// keylessStalenessFactor multiplies Capabilities.MaxStaleness for a create without a correlation
-// key. Only a listing can find such a record, and a listing has a record only at the position of
-// its newest change, so each edit can hide it for another MaxStaleness.
+// keylessStalenessFactor multiplies Capabilities.MaxStaleness for a create without a correlation key. Only a listing can find
+// such a record. A listing has a record only at the position of its newest change, so each edit can hide the record for another
+// MaxStaleness.
 const keylessStalenessFactor = 3
 
-// minStoredBytesPerSecond is the slowest assumed rate at which a system stores a fully received
-// file. It keeps storing the file after the sender has crashed or timed out.
+// minStoredBytesPerSecond is the slowest assumed rate at which a system stores a fully received file. The system keeps storing
+// the file after the sender has crashed or timed out.
 const minStoredBytesPerSecond = 1 << 20
 
-// NextCheckTime returns when to look again for the effect of a write whose deadline is waitMillis
-// away. It is after a quarter of that time, so that an early effect is noticed soon with few calls.
+// NextCheckTime returns when to look again for the effect of a write whose deadline is waitMillis away. The next check comes
+// after a quarter of the wait, so that the agent notices an early effect soon, and makes few calls.
 func (e *Env) NextCheckTime(waitMillis int64) int64 {
 	return e.Now + min(waitMillis, max(model.MinRetryDelay.Milliseconds(), waitMillis/4))
 }
@@ -52,7 +60,8 @@ func VisibleBy(c *model.Config, system string, in *Intent) int64 {
 	switch {
 	case in.Kind == connectors.WriteCreate && !caps.Correlation:
 		stale *= keylessStalenessFactor
-	case in.Kind == connectors.WriteAddEntry && in.Ambiguous(): // a read finds it, and only listings lag
+	case in.Kind == connectors.WriteAddEntry && in.Ambiguous():
+		// A read finds the entry, and only listings lag by MaxStaleness.
 		stale = model.MinAmbiguousWait
 	}
 	return in.SinceMillis + stale.Milliseconds() + in.Entry.Bytes*1000/minStoredBytesPerSecond
@@ -61,7 +70,8 @@ func VisibleBy(c *model.Config, system string, in *Intent) int64 {
 // AmbiguityDeadline returns the time from which a write that is not visible counts as failed.
 func AmbiguityDeadline(c *model.Config, system string, in *Intent) int64 {
 	sys := c.Systems[system]
-	if in.Reply == ReplyBounced { // if it took effect after all, it is recognized as an unconfirmed write
+	if in.Reply == ReplyBounced {
+		// The wait is short. If the write took effect after all, the agent recognizes it as an unconfirmed write.
 		return in.SinceMillis + model.MinAmbiguousWait.Milliseconds()
 	}
 	at := VisibleBy(c, system, in)
@@ -73,18 +83,19 @@ func AmbiguityDeadline(c *model.Config, system string, in *Intent) int64 {
 	return at
 }
 
-// MayPredateRestore reports whether the version in r may have been written here during the time that a
-// restored or rebuilt store has lost.
+// MayPredateRestore reports whether the agent may have written the version in r to its system during the time that a restored or
+// rebuilt store has lost.
 func MayPredateRestore(feed *localfeed.Feed, r *crdt.Register) bool {
-	return feed.RestoreHead != 0 && (r.Origin.Epoch != feed.Epoch || r.Origin.Offset <= feed.RestoreHead) // other epochs are older
+	// A version from another epoch is older than the restore.
+	return feed.RestoreHead != 0 && (r.Origin.Epoch != feed.Epoch || r.Origin.Offset <= feed.RestoreHead)
 }
 
 // repeatWindow is how long after its first attempt an update may be repeated. Systems remember a
 // correlation key for a day.
 const repeatWindow = 23 * time.Hour
 
-// CanRepeat reports whether in is an ambiguous update from StartDeltas that the system still
-// recognizes.
+// CanRepeat reports whether in is an ambiguous update from intents.StartDeltas whose correlation key the system still remembers.
+// Such an update can be sent again without adding its deltas twice.
 func (e *Env) CanRepeat(system string, in *Intent) bool {
 	return in.Correlation != "" && in.Ambiguous() && in.Fields.Len() > 0 &&
 		e.Config.Systems[system].Capabilities.IdempotentDeltas && e.Now-in.CalledMillis < repeatWindow.Milliseconds()
@@ -104,15 +115,16 @@ func (p *Planner) StartWrite(in *Intent, w connectors.Write) {
 	p.Start(StartWrite{Intent: in, Write: w})
 }
 
-// Start plans a write that needs more than [Planner.StartWrite] takes.
+// Start is like [Planner.StartWrite], for a write that needs further fields of the action, such as Unguarded.
 func (p *Planner) Start(a StartWrite) {
-	a.Intent.State, a.Write.Quiet = IntentInFlight, !p.Sys.Capabilities.Table && isQuietWrite(p, a.Intent) // a table notifies nobody
+	// A write to a table is never marked as quiet, because a table notifies nobody.
+	a.Intent.State, a.Write.Quiet = IntentInFlight, !p.Sys.Capabilities.Table && isQuietWrite(p, a.Intent)
 	p.edit(a.Intent.Record).Write = a.Intent
 	p.Do(a)
 }
 
-// ConditionalWrite addresses an intent and its write to the record that was read. If the system supports that, the write fails when
-// the record has changed since.
+// ConditionalWrite addresses an intent and its write to the record that was read. If the system supports conditional writes, the
+// write fails when the record has changed since the read.
 func (rc *Context) ConditionalWrite(in *Intent, w connectors.Write) StartWrite {
 	in.Key, in.Revision = rc.Rec.Key, rc.Rec.Revision
 	w.Kind, w.Key = in.Kind, in.Key
@@ -170,7 +182,7 @@ func ClampTime(p *Planner, in *Intent) {
 	}
 }
 
-// Abandon closes a write whose effect is not visible. An ambiguous one becomes an unconfirmed write.
+// Abandon closes a write whose effect is not visible. An ambiguous write is kept as an unconfirmed write.
 func (p *Planner) Abandon(in *Intent) {
 	if in.Ambiguous() {
 		p.SaveUnconfirmed(in)
@@ -178,7 +190,7 @@ func (p *Planner) Abandon(in *Intent) {
 	p.CloseWrite(in)
 }
 
-// SaveUnconfirmed stores an ambiguous write that may still take effect, in place of any with its ID.
+// SaveUnconfirmed stores an ambiguous write that may still take effect. It replaces any unconfirmed write with the same ID.
 func (p *Planner) SaveUnconfirmed(late *Intent) {
 	r := p.edit(late.Record)
 	r.Unconfirmed = slices.Clone(r.Unconfirmed)
@@ -208,36 +220,40 @@ func IsExpired(p *Planner, late *Intent) bool {
 	return p.Now > late.SinceMillis+(p.Sys.AmbiguousWait+UnconfirmedRetention).Milliseconds()
 }
 
-// ExpireUnconfirmed deletes the unconfirmed writes of a record that can no longer take effect. It runs after capture, so that an
-// agent that was stopped for long still sees them once.
+// ExpireUnconfirmed deletes the unconfirmed writes of a record that can no longer take effect. It runs after Capture, so that an
+// agent that was stopped for a long time still checks for these writes once.
 func ExpireUnconfirmed(p *Planner) {
 	for _, late := range p.Unconfirmed() {
-		// The system would now reject the update because of its Write.IfRevision. With a history the update is kept, because a
-		// system may check the revision long before it commits, and the history distinguishes a late write from an edit.
-		rejected := late.Kind == connectors.WriteUpdate && p.Sys.Capabilities.Conditional && !p.Sys.Capabilities.History &&
-			late.Revision != "" && p.Rec.Revision != "" && late.Revision != p.Rec.Revision
+		// If the record's revision has changed, the system would now reject the update because of its Write.IfRevision. In a system
+		// with a history the update is kept all the same. A system may check the revision long before it commits, and the history
+		// distinguishes a late write from an edit.
+		revisionDecides := late.Kind == connectors.WriteUpdate && p.Sys.Capabilities.Conditional && !p.Sys.Capabilities.History
+		rejected := revisionDecides && late.Revision != "" && p.Rec.Revision != "" && late.Revision != p.Rec.Revision
 		if rejected || IsExpired(p, late) {
 			p.DropUnconfirmed(late)
 		}
 	}
 }
 
-// backfillBounds returns the times, on the hub's clock, at which a record was created, at which its origin marked it as backfill
-// (0 if it did not), and just before the system was first connected.
+// backfillBounds returns three times on the hub's clock, which decide whether the content of a shared record counts as backfill:
+//
+//   - created is when the record was created.
+//   - marked is when the agent that shared the record marked it as backfill, or 0 if it did not.
+//   - connected is just before this system was first connected.
 func backfillBounds(p *Planner, id crdt.RecordID) (created, marked, connected int64) {
 	life := p.Life(id)
 	mark := p.Desired(p.KeyOf(id, crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
 	return life.Op.Stamp.Millis(), mark.Op.Stamp.Millis(), p.Times.GetConnectedMillis() - p.Self.AheadMillis - 1
 }
 
-// isBackfill reports whether a load of existing records has shared the record, and not an edit.
+// isBackfill reports whether the record was shared by a backfill, and not because of an edit.
 func isBackfill(p *FieldPlanner) bool {
 	_, marked, _ := backfillBounds(p.Planner, p.Shadow.ID)
 	return marked > 0
 }
 
-// backfilledUntil returns the time, on the hub's clock, up to which the content of the record certainly counts as backfill, or 0
-// if none does.
+// backfilledUntil returns the time, on the hub's clock, up to which the content of the record certainly counts as backfill. It
+// returns 0 if no content does.
 func backfilledUntil(p *FieldPlanner) int64 {
 	created, marked, connected := backfillBounds(p.Planner, p.Shadow.ID)
 	if p.Times.GetClockSetBack() {
@@ -250,7 +266,7 @@ func backfilledUntil(p *FieldPlanner) int64 {
 	return 0
 }
 
-// isQuietWrite reports whether a write contains only backfilled content.
+// isQuietWrite reports whether a write contains only backfilled content, so that the system should not notify its users.
 func isQuietWrite(p *Planner, in *Intent) bool {
 	created, marked, connected := backfillBounds(p, in.Record)
 	pastMillis := max(marked, connected)
@@ -259,7 +275,8 @@ func isQuietWrite(p *Planner, in *Intent) bool {
 		return created <= pastMillis
 	case connectors.WriteAddEntry:
 		return created <= pastMillis && !in.Entry.At.IsZero() && model.Millis(in.Entry.At) <= pastMillis
-	case connectors.WriteUpdate: // such as the transitions to a status
+	case connectors.WriteUpdate:
+		// An example is a transition that brings a backfilled ticket to its status.
 		for _, f := range in.Fields.All() {
 			if f.Version.Stamp == 0 || f.Version.Stamp.Millis() > pastMillis {
 				return false
