@@ -16,10 +16,13 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// The content of an attachment never passes through the core. A local file is read once
-// (effect.ReadAttachment), because its entry includes the SHA-256. A remote file is fetched
-// (effect.FetchAttachment) before it is written. Only the entry itself waits for a transfer; the record
-// and its other entries do not.
+// This file handles the contents of attached files, which never pass through the core. The core only queues transfers, which the
+// driver performs.
+//
+// A local file is read once (effect.ReadAttachment) before it is shared, because its shared entry includes the SHA-256 of the
+// content. The agent stores that hash and the size as the file's sum. A file from another system is fetched
+// (effect.FetchAttachment) before its copy is written. The rest of the record keeps syncing meanwhile, except that a comment may
+// wait for its own files, and a change of status may wait for that comment.
 
 // fillFileSums sets the stored SHA-256 and actual size on local attachments that were read before.
 func fillFileSums(p *Planner, observed []connectors.Entry) {
@@ -33,30 +36,35 @@ func fillFileSums(p *Planner, observed []connectors.Entry) {
 	}
 }
 
-// isReplaced reports whether the system shows another content for a file than it did at first. Its sizes are compared
-// with each other, because some systems do not report the exact one.
+// isReplaced reports whether the content of the file c has changed since the system first listed it, judging by the size and the
+// digest that the system reports. A size counts as changed only if it differs from both the first listed size and the actual
+// size, because some systems do not report exact sizes.
 func isReplaced(stored *agentv1.FileSum, c *connectors.Entry) bool {
 	resized := stored.ListedBytes != 0 && c.Bytes != 0 && c.Bytes != stored.ListedBytes && c.Bytes != stored.Bytes
 	return resized || stored.ListedDigest != "" && c.Digest != "" && c.Digest != stored.ListedDigest
 }
 
-// trackFileContents stores the size and digest that the system first reports for each shared file, and returns the
-// value of collectionCtx.replaced. A copy's size is in its entry link already.
+// trackFileContents stores the size and the digest that the system first reports for each file that was read or linked, so that
+// isReplaced can notice a change. It returns the local keys of the linked files whose content has changed. The size of a copy
+// need not be stored, because the digest in the copy's entry link covers it.
 func trackFileContents(p *Planner, l *collectionCtx) map[string]bool {
 	replaced := map[string]bool{}
 	for i := range l.observed {
 		c := &l.observed[i]
 		stored := fileSum(p, c.Key)
 		read, linked := len(stored.Sha256) > 0, !l.isUnlinked(c)
+		listsFirstSize := read && stored.ListedBytes == 0 && c.Bytes != 0
+		listsFirstDigest := (read || linked) && stored.ListedDigest == "" && c.Digest != ""
 		switch changed := isReplaced(stored, c); {
 		case changed && linked:
 			replaced[c.Key] = true
 			continue
-		case changed: // it has not been shared yet, and is read again
+		// The file has not been shared yet, so its sum is forgotten and the file is read again.
+		case changed:
 			stored, c.Sum = &agentv1.FileSum{Comment: stored.Comment}, [32]byte{}
 		case p.BudgetExhausted():
 			continue
-		case read && stored.ListedBytes == 0 && c.Bytes != 0, (read || linked) && stored.ListedDigest == "" && c.Digest != "":
+		case listsFirstSize, listsFirstDigest:
 			stored.ListedBytes, stored.ListedDigest = cmp.Or(stored.ListedBytes, c.Bytes), cmp.Or(stored.ListedDigest, c.Digest)
 		default:
 			continue
@@ -67,8 +75,8 @@ func trackFileContents(p *Planner, l *collectionCtx) map[string]bool {
 	return replaced
 }
 
-// replacedProblem describes a linked file whose content has changed. Neither side can follow that, because an entry
-// names its content by the hash.
+// replacedProblem describes a linked file whose content has changed. Such a change cannot sync, because a shared entry names its
+// content by the hash. original is true if the file was attached in this system, and false if it is a copy.
 func replacedProblem(original bool) *model.Problem {
 	if original {
 		return &model.Problem{Code: model.CodeFileReplaced, Message: "the file's content changed after it was shared; the other sides keep the old content"}
@@ -76,8 +84,8 @@ func replacedProblem(original bool) *model.Problem {
 	return &model.Problem{Code: model.CodeEntryCopyChanged, Message: "the content of the copy of another system's file changed; the change is not synced", Keep: true}
 }
 
-// copyFileSums copies the stored sums to the new key of a moved record, as far as the step's budget
-// allows. The old rows stay, because entries are compared with them until the link moves.
+// copyFileSums copies the stored sums of a moved record's files to the record's new key, as far as the step's budget allows. The
+// sums under the old key stay, because the files are compared with those sums until the record's link has moved.
 func copyFileSums(p *Planner) {
 	eachEntryLink(p, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) {
 		if c == nil || link.Collection != connectors.Attachments || p.BudgetExhausted() {
@@ -91,8 +99,8 @@ func copyFileSums(p *Planner) {
 	})
 }
 
-// requestFileSum reports whether a local attachment cannot be emitted yet because its sum is
-// unknown. It then enqueues the read, or opens a hold if the file is too large.
+// requestFileSum reports whether c is a local file that cannot be shared yet, because its sum is unknown. In that case it queues
+// the read of the file, or opens a hold if the file is too large.
 func requestFileSum(p *Planner, rule model.CollectionRule, c *connectors.Entry) bool {
 	if rule.Collection() != connectors.Attachments || c.Sum != [32]byte{} {
 		return false
@@ -109,8 +117,8 @@ func requestFileSum(p *Planner, rule model.CollectionRule, c *connectors.Entry) 
 	return true
 }
 
-// ensureFileFetched reports whether the content of an entry is ready to be written. If not, it
-// enqueues the fetch, or opens a hold if the file is too large.
+// ensureFileFetched reports whether the content of the shared entry e is ready to be written. That is always true of a comment or
+// a worklog. For a file that is not ready, it queues the fetch, or opens a hold if the file is too large.
 func ensureFileFetched(p *Planner, rule model.CollectionRule, e *entry) bool {
 	if rule.Collection() != connectors.Attachments {
 		return true
@@ -164,6 +172,7 @@ func setFileSum(p *Planner, key connectors.Key, attachment string, sum plan.File
 	p.Do(plan.SetFileSum{File: file, Sum: sum})
 }
 
+// isTransferring reports whether the read or the fetch of a file is queued or running.
 func isTransferring(p *Planner, it model.Item) bool {
 	_, queued := p.Transfers[it]
 	return queued
@@ -180,12 +189,15 @@ func enqueueTransfer(p *Planner, it model.Item) {
 
 // File describes the content of a shared attachment.
 type File struct {
-	Site  crdt.Site // that has the original
+	// Site is the site that has the original.
+	Site crdt.Site
+	// Sum is the SHA-256 of the content.
 	Sum   [32]byte
 	Bytes int64
 }
 
-// FileOf returns the content of an entry of the record. live is false if the entry is deleted, incomplete or another record's.
+// FileOf describes the content of the shared attachment child. live is false if the entry is deleted, is incomplete, or belongs
+// to another record.
 func FileOf(p *Planner, rule model.CollectionRule, child crdt.RecordID) (f File, live bool) {
 	e, ok := loadEntry(p, rule, child)
 	copy(f.Sum[:], e.content["sha256"].AsBytes())

@@ -7,19 +7,24 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A new or changed child entry counts toward the change brakes, like a field. Entries that a record
-// had when it was linked are part of its create and do not count.
+// This file applies the hourly limits for changes to comments, worklogs and files. A new or changed entry counts toward the limit
+// like an edit of a field. The entries that a record already had when it was linked do not count, so a newly shared ticket with
+// 200 old comments does not engage the brake.
+//
+// The file also moves the holds of entries when their record gets a new local key.
 
 // isAfterLink reports whether atMillis, on the agent's clock, is after the record was linked.
 func isAfterLink(p *Planner, atMillis int64) bool {
 	return atMillis-p.Self.AheadMillis > p.LinkRegister(p.Shadow.ID).Op.Stamp.Millis()
 }
 
-// brakeNewEntry applies the brake to a local entry that is not shared yet, and reports whether the
-// entry is held. A held entry stays held when the record is linked again.
+// brakeNewEntry applies the brake to the local entry c, which is not shared yet, and reports whether the entry is held. child is
+// the ID that the entry will have. An entry that is held stays held even if its record is linked again, which makes the entry
+// older than the link. An entry that a merge has brought from an unshared record is held until an operator approves it.
 func brakeNewEntry(p *Planner, rule model.CollectionRule, c *connectors.Entry, child crdt.RecordID) bool {
 	if isFromUnsharedRecord(p, c) {
-		// Only a person knows whether that record was the partner's duplicate or another customer's.
+		// Only a person knows whether the merged ticket was a duplicate of this partner's ticket, or belonged to another
+		// customer.
 		return p.HoldUnlessApproved(outgoingHold(p, rule, child, model.CodeEntryFromUnshared,
 			"entry "+c.Key+" is not sent, because it came with the merge of "+string(c.MergedFrom)+", which is not shared in this sync"))
 	}
@@ -34,13 +39,14 @@ func brakeNewEntry(p *Planner, rule model.CollectionRule, c *connectors.Entry, c
 // entry is held.
 func brakeOutgoingEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID) bool {
 	if h, _ := p.Hold(child, rule.Field()); h.Code == model.BrakeChangeOut.Code() {
-		return true // already held; use no budget, so that later entries are reached
+		// The entry is held already. Returning here uses none of the step's budget, so the step reaches the later entries.
+		return true
 	}
 	return p.ApplyBrake(model.BrakeChangeOut, outgoingHold(p, rule, child, "", "the entry is not sent, because local changes exceeded the hourly limit"))
 }
 
-// brakeIncomingEntry applies the brake to the write of a remote entry, and reports whether the
-// write is held.
+// brakeIncomingEntry applies the brake to a write of the copy of e, and reports whether the write is held. The removal of a
+// deleted entry does not count. Neither does the first copy of an entry that is older than the record's link.
 func brakeIncomingEntry(p *Planner, e *entry, kind connectors.WriteKind) bool {
 	if e.deleted || kind == connectors.WriteAddEntry && !e.correction && !isAfterLink(p, e.atMillis) {
 		return false
@@ -51,8 +57,8 @@ func brakeIncomingEntry(p *Planner, e *entry, kind connectors.WriteKind) bool {
 	})
 }
 
-// moveEntryHolds moves the holds of a record's entries to its new key, until the step's budget is
-// exhausted.
+// moveEntryHolds moves the holds of a record's entries from the record's old key (p.Shadow.Key) to its new key (p.Rec.Key). It
+// stops when the step's budget is exhausted.
 func moveEntryHolds(p *Planner) {
 	children := p.Children[p.Shadow.ID]
 	fields := []crdt.Field{""}
@@ -70,7 +76,8 @@ func moveEntryHolds(p *Planner) {
 // moveUnsentEntryHolds moves the holds of unshared entries, whose IDs depend on the record's key.
 func moveUnsentEntryHolds(p *Planner, rule model.CollectionRule) {
 	entryLinks := p.Links.In(rule.Collection())
-	if plan.IsReplacedRecord(p.Context) { // a recreated record's entry keys identify other entries
+	// If the record was created anew, the same entry keys now identify different entries.
+	if plan.IsReplacedRecord(p.Context) {
 		return
 	}
 	l := newCollection(rule, p.Rec.Children[rule.Collection()], entryLinks)
@@ -82,7 +89,8 @@ func moveUnsentEntryHolds(p *Planner, rule model.CollectionRule) {
 	}
 }
 
-// moveHold moves one hold, if it exists, together with its resolution.
+// moveHold moves the hold on the field f of the entry from, if there is such a hold, to the entry to and the record's new key. An
+// operator's decision on the hold moves along.
 func moveHold(p *Planner, f crdt.Field, from, to crdt.RecordID) {
 	h, held := p.Hold(from, f)
 	if !held || h.Key == p.Rec.Key || p.BudgetExhausted() {

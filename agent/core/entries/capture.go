@@ -19,31 +19,51 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file finds the comments, worklogs and files that users have added to a linked record, and shares them. It starts at
+// [Capture]. Changes and deletes of entries that are linked already are in edit.go.
+//
+// Throughout, c is a local entry as it was just read, e is a shared entry, and child is the ID of a shared entry. An entry link
+// connects c with e. A linked local entry is either the original, which was added in this system, or a copy that the agent wrote.
+// The main risk is to mistake a copy without a link for a new entry, and so to send a comment back to its author.
+
 // collectionCtx holds one child collection of a freshly read record, with its entry links.
 type collectionCtx struct {
-	rule       model.CollectionRule
-	field      crdt.Field            // of rule
-	collection connectors.Collection // of rule
-	observed   []connectors.Entry
-	entryLinks map[string]shadow.EntryLink // by local key
-	position   int                         // index in observed of the entry being captured
-	searched   int                         // entryTime found no sent entry before this index
-	withheld   map[string]withholding      // the files that their comments keep from being sent, by local key
-	foreign    map[string]bool             // the entries that came from a sync that does not pass them on, by local key
-	replaced   map[string]bool             // the linked files whose content has changed, by local key
-	counted    bool                        // a withdrawal of this read has passed the brake
-	files      *newFiles                   // nil outside Capture, and unless a new file has a comment
-	// fullTextLinks has the links of the files of long texts, which are not in entryLinks.
+	// rule is the binding's rule for the collection.
+	rule model.CollectionRule
+	// field is rule.Field(), the pact's field for the collection.
+	field      crdt.Field
+	collection connectors.Collection
+	// observed has the local entries, as the read returned them.
+	observed []connectors.Entry
+	// entryLinks has the entry links by local key.
+	entryLinks map[string]shadow.EntryLink
+	// position is the index in observed of the entry that is being captured.
+	position int
+	// searched is the index in observed at which entryTime stops searching backward, because it has searched there before.
+	searched int
+	// withheld says, by the local key of a file, whether the file's comment keeps the file from being sent.
+	withheld map[string]withholding
+	// foreign has the local keys of the entries that the agent wrote for another sync, and that this sync must not pass on.
+	foreign map[string]bool
+	// replaced has the local keys of the linked files whose content has changed.
+	replaced map[string]bool
+	// counted is true if a withdrawal of this read has passed the brake; see holdWithdrawal.
+	counted bool
+	// files groups the new files by their comments. It is set only during Capture, and only if a new file has a comment.
+	files *newFiles
+	// fullTextLinks has the links of the files that carry over-long texts; see fulltext.go. These links are not in entryLinks.
 	fullTextLinks map[string]shadow.EntryLink
-	// Computed on first use:
-	candidates []entry                        // shared entries that an unlinked entry may match
-	byContent  map[string][]*connectors.Entry // observed entries by content digest
+	// candidates has the shared entries that an unlinked local entry may match. It is computed on first use.
+	candidates []entry
+	// byContent has the observed entries by the digest of their content. It is computed on first use.
+	byContent map[string][]*connectors.Entry
 }
 
 func newCollection(rule model.CollectionRule, observed []connectors.Entry, links map[string]shadow.EntryLink) *collectionCtx {
 	return &collectionCtx{rule: rule, field: rule.Field(), collection: rule.Collection(), observed: observed, entryLinks: links}
 }
 
+// isUnlinked reports whether c has no entry link. The link of an earlier entry with the same key does not count.
 func (l *collectionCtx) isUnlinked(c *connectors.Entry) bool {
 	link, linked := l.entryLinks[c.Key]
 	return !linked || entryKeyReused(&link, c)
@@ -54,6 +74,8 @@ func (l *collectionCtx) originalLink(c *connectors.Entry, child crdt.RecordID) s
 	return shadow.EntryLink{Collection: l.collection, Key: c.Key, Child: child, AtMillis: model.Millis(c.At), CreatedHere: true}
 }
 
+// loadCollection returns one collection of the record that was just read. For attachments, it also updates what the store has
+// about each file, and fills in the known hashes.
 func loadCollection(p *Planner, rule model.CollectionRule) *collectionCtx {
 	entryLinks := p.Links.In(rule.Collection())
 	l := newCollection(rule, p.Rec.Children[rule.Collection()], entryLinks)
@@ -69,18 +91,21 @@ func loadCollection(p *Planner, rule model.CollectionRule) *collectionCtx {
 	return l
 }
 
-// Capture emits ops for the entries that users added, changed or deleted in a record's
-// child collections. in is the record's open intent, or nil.
+// Capture emits ops for the entries that users added, changed or deleted in a record's child collections. in is the record's open
+// write, or nil.
 //
-// The result has the links of the entries that a late write of the agent has added a second time.
+// It returns the links of the duplicates. A duplicate is a second copy of an entry, which appears if a write times out, is
+// repeated, and then takes effect after all. Pass the result to [RemoveDuplicateEntry].
 func Capture(p *Planner, in *plan.Intent) (duplicates []shadow.EntryLink) {
 	p = &Planner{Planner: p.Planner, EntryFacts: p.EntryFacts, LastWriteFailed: p.LastWriteFailed}
 	captureCollections(p, in)
 	return p.duplicates
 }
 
+// captureCollections does the work of [Capture]. If the step's budget runs out, it queues the record again and stops.
 func captureCollections(p *Planner, in *plan.Intent) {
-	if p.Shadow.Updated == 0 && !p.Rec.CreatedBy.Self && len(p.Sys.Binding.Collections()) > 0 { // its description was just shared
+	// A user's record has just been shared with its description, which the user may soon correct.
+	if p.Shadow.Updated == 0 && !p.Rec.CreatedBy.Self && len(p.Sys.Binding.Collections()) > 0 {
 		p.Do(plan.RecheckSoon)
 	}
 	var attachments *collectionCtx
@@ -106,7 +131,7 @@ func captureCollections(p *Planner, in *plan.Intent) {
 	captureFullTexts(p, in, attachments)
 }
 
-// filesLast returns the rules with the one for attachments at the end, so that each comment can take its files along.
+// filesLast returns the rules with the rule for attachments at the end, so that each comment can take its files along.
 func filesLast(rules []model.CollectionRule) []model.CollectionRule {
 	i := slices.IndexFunc(rules, func(rule model.CollectionRule) bool { return rule.Collection() == connectors.Attachments })
 	if i < 0 || i == len(rules)-1 {
@@ -115,8 +140,8 @@ func filesLast(rules []model.CollectionRule) []model.CollectionRule {
 	return slices.Concat(rules[:i], rules[i+1:], rules[i:i+1])
 }
 
-// captureEntry compares a linked entry with its link. It links an unlinked one if that is a copy,
-// and otherwise emits it as new.
+// captureEntry handles the local entry c. A linked entry is checked for changes. An unlinked entry is linked if it turns out to
+// be a copy, and is otherwise shared as a new entry.
 func captureEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) {
 	if link, linked := l.entryLinks[c.Key]; linked && !entryKeyReused(&link, c) {
 		if link.Duplicate {
@@ -137,8 +162,9 @@ func captureEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 	}
 }
 
-// prepareNewEntry reports whether an unlinked entry is ready to be emitted, or to be held for the problem that it returns.
-// Otherwise it links the entry as a copy, leaves it out, or starts what the entry waits for.
+// prepareNewEntry decides what happens to the unlinked entry c. If ready is true and problem is nil, the caller shares the entry.
+// If ready is true and problem is set, the caller holds the entry. If ready is false, nothing is left to do: the entry was linked
+// as a copy, is not meant to be shared, or waits, for example for the hash of a file.
 func prepareNewEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (ready bool, problem *model.Problem) {
 	if skipCarriedEntry(p, l, c) || c.Author.Self && recognizeOwnEntry(p, l, in, c) {
 		return false, nil
@@ -164,13 +190,15 @@ func prepareNewEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connector
 	return false, nil
 }
 
-// recognizeOwnEntry reports whether the agent has written an unlinked entry of its account, and links it if it can.
+// recognizeOwnEntry reports whether the agent itself wrote c, an unlinked entry of the agent's account, and links c if it can.
+// The account alone does not prove that, because a person or a script may use the same account.
 func recognizeOwnEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) bool {
 	if slices.ContainsFunc(in.Adds(l.collection), func(add *plan.Intent) bool { return mayBeAddedBy(p, add, c) }) {
-		return true // the open write may have added it; ConfirmWrite decides
+		// The open write may have added the entry, and ConfirmWrite decides whether it did.
+		return true
 	}
 	return captureLateEntry(p, l, in, c) || matchOwnEntry(p, l, c) || isFormerCopy(p, c) || IsDeleteComment(p, l.collection, c) ||
-		textFileName.MatchString(c.Name) // a lost store wrote it for a text that has changed since
+		textFileName.MatchString(c.Name) // the file of a long text that has changed since, written before the store was lost
 }
 
 // agentMillis converts a time on the system's clock to the agent's.
@@ -178,8 +206,9 @@ func agentMillis(p *Planner, at time.Time) int64 {
 	return model.Millis(at) - p.ClockAhead.Milliseconds()
 }
 
-// captureLocalOnlyEntry handles an unlinked entry that the binding does not send. If a lost store
-// sent it while it was still public, it is linked again so that it can be withdrawn.
+// captureLocalOnlyEntry handles an unlinked entry that the binding does not send, such as an internal note. Usually the entry
+// just stays here. But the agent may have sent the entry while it was public, and then lost its store. In that case the entry is
+// linked again, so that it can be withdrawn.
 func captureLocalOnlyEntry(p *Planner, l *collectionCtx, c *connectors.Entry) {
 	link := new(l.originalLink(c, childIDOf(p, l, c)))
 	_, emitted := loadEntry(p, l.rule, link.Child)
@@ -200,15 +229,19 @@ func childIDOf(p *Planner, l *collectionCtx, c *connectors.Entry) crdt.RecordID 
 	return LocalEntryID(p, p.Shadow.Key, l.collection, c, reused)
 }
 
-// matchOwnEntry links an entry written by the agent's account to a shared entry that has no other
-// local key and matches by content or correlation key. Such an entry is a copy whose write the
-// store has forgotten. It reports whether it found a match.
+// matchOwnEntry looks for the shared entry of which c, an unlinked entry of the agent's account, is a copy. This happens when the
+// store has forgotten the write, for example after a restore. The function links c and reports true if it finds the shared entry.
+//
+// It first looks for equal content, for the correlation key, or for a record of the copy in an old link or in the shadow digest.
+// It then falls back on a shared entry whose text c contains. A shared entry that is linked to another local entry does not
+// match, unless c is a correction: a further copy with the edited text of a comment that the system cannot update.
 func matchOwnEntry(p *Planner, l *collectionCtx, c *connectors.Entry) (matched bool) {
 	if l.candidates == nil {
 		l.candidates = candidateEntries(p, l)
 	}
 	candidates := l.candidates
-	if strings.Contains(c.Body, wording.Correction) { // it follows a copy that may be linked
+	// A correction follows an earlier copy, so its shared entry may be linked already.
+	if strings.Contains(c.Body, wording.Correction) {
 		candidates = loadEntries(p, l.rule)
 	}
 	saved := p.ShadowDigest()
@@ -216,12 +249,14 @@ func matchOwnEntry(p *Planner, l *collectionCtx, c *connectors.Entry) (matched b
 	for i := range candidates {
 		e, sourceDigest := candidates[i].shownBy(p, c), ""
 		link, linked := p.Links.Of(e.child)
+		linkedElsewhere := linked && link.Key != "" && link.Key != c.Key
 		switch input := entryInputOf(l.rule, e); {
-		case linked && link.Key != "" && link.Key != c.Key && (!e.correction || link.CreatedHere):
+		case linkedElsewhere && (!e.correction || link.CreatedHere):
 			continue
 		case !e.deleted && entryMatches(p, l.collection, c, &input):
 			sourceDigest = e.digest()
-		case c.Correlation == p.Correlation(p.Pact, e.child), linked && link.Key == c.Key && !link.Gone, // changed or deleted since
+		// In these cases c is known to be the copy of e, although e was changed or deleted since.
+		case c.Correlation == p.Correlation(p.Pact, e.child), linked && link.Key == c.Key && !link.Gone,
 			slices.Contains(saved.Copies, model.CopyHash(c.Key, e.child)), isOutdatedFormerCopy(p, l, c, e):
 		default:
 			if !addedAfterDeletion(p, l, c, e) {
@@ -239,7 +274,8 @@ func matchOwnEntry(p *Planner, l *collectionCtx, c *connectors.Entry) (matched b
 	return false
 }
 
-// candidateEntries returns the shared entries, except those with a valid link to a local key.
+// candidateEntries returns the shared entries that are not linked to a local entry. A link does not count if a newer local entry
+// has reused its key.
 func candidateEntries(p *Planner, l *collectionCtx) []entry {
 	known := loadEntries(p, l.rule)
 	unlinked := map[string]bool{}
@@ -264,8 +300,8 @@ func linkEntry(p *Planner, l *collectionCtx, c *connectors.Entry, child crdt.Rec
 	putEntryLink(p, link)
 }
 
-// emitNewEntry emits a new local entry, or holds it if problem is set or the pact rejects it. comment is the child
-// record of a file's comment, or zero.
+// emitNewEntry shares the new local entry c and links it. It holds the entry instead if problem is set, if the pact rejects the
+// content, or if the brake stops it. If c is a file of a comment, comment is the ID of that shared comment. Otherwise it is zero.
 func emitNewEntry(p *Planner, l *collectionCtx, c *connectors.Entry, problem *model.Problem, comment crdt.RecordID) {
 	rule := l.rule
 	field, ok := p.Pact.Field(rule.Field())
@@ -287,7 +323,8 @@ func emitNewEntry(p *Planner, l *collectionCtx, c *connectors.Entry, problem *mo
 	}
 	when := plan.EditTime{At: c.At, Class: crdt.EvidenceHistory}
 	live := plan.Op{Key: key.Sibling(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), When: when, Ahead: p.ClockAhead}
-	if !existing.IsZero() { // emitted before the store was restored, perhaps only in part
+	// The pact has the entry already, because it was emitted before the store was restored. Its lifecycle op may be missing.
+	if !existing.IsZero() {
 		if life := p.Desired(live.Key); life.IsZero() {
 			p.Emit(&live)
 		}
@@ -315,12 +352,14 @@ func emitNewEntry(p *Planner, l *collectionCtx, c *connectors.Entry, problem *mo
 	p.Do(plan.WakeOtherSystems)
 }
 
-// entryValue returns the pact value of a local entry.
+// entryValue returns the value of the shared entry for c: the given content, plus the parent record, the author and the time at.
 func entryValue(p *Planner, rule model.CollectionRule, c *connectors.Entry, content map[string]value.Value, at time.Time) value.Value {
 	who, _ := authorAndText(p, rule, c)
 	author := map[string]value.Value{"name": value.Text(who.Name), "source": value.Text(p.Sys.Title)}
 	isRelayed := who.Side.Name != ""
-	if isRelayed && len(p.Pact.Members) == 1 { // a partner must not learn the name of another one
+	// A comment that is passed on from another sync names its source only in a pact with one member, because a partner must not
+	// learn the name of another partner.
+	if isRelayed && len(p.Pact.Members) == 1 {
 		author["source"] = value.Text(who.Side.Name)
 	}
 	if who.Customer || isRelayed && p.IsCustomersTicket() {
@@ -337,7 +376,7 @@ func entryValue(p *Planner, rule model.CollectionRule, c *connectors.Entry, cont
 	return value.Map(all)
 }
 
-// holdEntry holds one local entry. Other entries keep syncing.
+// holdEntry holds one local entry. Other entries keep syncing. If quiet is true, the hold alerts nobody.
 func holdEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID, code, message string, quiet bool) {
 	h := outgoingHold(p, rule, child, code, message)
 	h.Quiet = quiet
@@ -349,12 +388,13 @@ func outgoingHold(p *Planner, rule model.CollectionRule, child crdt.RecordID, co
 	return model.Hold{Record: child, Field: rule.Field(), Key: p.Shadow.Key, Code: code, Message: message, Outgoing: true}
 }
 
-// entryTime returns the time that the pact stores for the new local entry c. Other sites
-// sort by it, so it is at least a millisecond after that of the preceding entry of this
-// site. That keeps the source order when a system reports only whole seconds, and when
-// the estimate of its clock changes between two reads.
+// entryTime returns the time that the pact stores for the new local entry c. Other sites sort entries by that time, so it is at
+// least a millisecond after the time of this site's preceding entry. Two comments thus keep their order even if the system
+// reports only whole seconds, or if the estimate of its clock changes between two reads.
 func entryTime(p *Planner, l *collectionCtx, c *connectors.Entry) time.Time {
-	if millis, ok := formerOriginals(p, l)[c.Key]; ok { // its copies are recognized by that
+	// A comment that an earlier sync has sent keeps the time that it had then, because other systems recognize its copies by the
+	// time.
+	if millis, ok := formerOriginals(p, l)[c.Key]; ok {
 		return time.UnixMilli(millis)
 	}
 	at := c.At
@@ -381,7 +421,8 @@ func entryTime(p *Planner, l *collectionCtx, c *connectors.Entry) time.Time {
 	return at
 }
 
-// IsDeleteComment reports whether an entry is the delete policy's comment, which is never shared.
+// IsDeleteComment reports whether c is the comment that the binding's on_delete adds when another side deletes the record. That
+// comment is never shared.
 func IsDeleteComment(p *Planner, collection connectors.Collection, c *connectors.Entry) bool {
 	note := connectors.EntryInput{Body: p.Sys.OnDelete.Comment}
 	return note.Body != "" && collection == connectors.Comments && c.Author.Self && entryMatches(p, collection, c, &note)
@@ -393,19 +434,20 @@ func putEntryLink(p *Planner, link *shadow.EntryLink) {
 	setEntryLink(p, link)
 }
 
-// LocalEntryID returns the ID of the child record for an entry of the local record key. reused means that an earlier entry had its key.
+// LocalEntryID returns the ID of the child record for the entry c of the local record key. reused is true if an earlier entry had
+// the same key as c. The ID then also depends on the time of c.
 func LocalEntryID(p *Planner, key connectors.Key, collection connectors.Collection, c *connectors.Entry, reused bool) crdt.RecordID {
 	name := c.Key
 	if reused {
 		name += "\x00" + strconv.FormatInt(model.Millis(c.At), 10)
 	}
 	if c.MergedFrom != connectors.UnknownRecord {
-		key = cmp.Or(c.MergedFrom, key) // stable across a local merge
+		key = cmp.Or(c.MergedFrom, key) // the entry keeps its ID when a user merges its ticket into another
 	}
 	return p.EntryID(key, collection, name)
 }
 
-// setEntryLink stores a new or changed entry link.
+// setEntryLink stores a new or changed entry link. Unlike putEntryLink, it does not charge the step's budget.
 func setEntryLink(p *Planner, link *shadow.EntryLink) {
 	p.Links.Put(*link)
 	p.Do(plan.PutEntryLink{Parent: p.Shadow.ID, Link: *link})

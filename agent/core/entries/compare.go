@@ -11,11 +11,15 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file compares a record's comments, worklogs and files with the pact for "entente verify", and gives a reason for each
+// difference. It starts at [Compare]. A local entry is an original if it was added in this system, and a copy if the agent wrote
+// it.
+
 const hiddenEntries = "the system does not return all entries to Entente's account"
 
-// Compare returns the entries in which a read differs from the pact. Entry links only pair the entries, whose
-// contents it then compares. It leaves out the local entries that the binding does not send, and the files that stand
-// in for long texts. t must be a dry run.
+// Compare returns the entries in which the record that was just read differs from the pact. It uses the entry links to find which
+// local entry belongs to which shared entry, and then compares the actual contents. It leaves out the local entries that the
+// binding does not send, and the files that stand in for long texts. The step must be a dry run.
 func Compare(p *Planner) (out []verified.Difference) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		l := loadCollection(p, rule)
@@ -46,13 +50,14 @@ func Compare(p *Planner) (out []verified.Difference) {
 
 // comparison holds the state of Compare for one collection.
 type comparison struct {
-	p        *Planner
-	l        *collectionCtx
-	unpaired map[string]*connectors.Entry // by local key
+	p *Planner
+	l *collectionCtx
+	// unpaired has the local entries for which no shared entry was found so far, by local key.
+	unpaired map[string]*connectors.Entry
 	found    []verified.Difference
 }
 
-// add adds a difference of the child record. Its hold, if it has one, replaces the reason.
+// add adds the difference d for the entry child. If the entry has a hold, the hold replaces the reason in d.
 func (c *comparison) add(child crdt.RecordID, d verified.Difference) {
 	p := c.p
 	d.Field, d.Entry = c.l.field, cmp.Or(d.Entry, child.String())
@@ -65,7 +70,7 @@ func (c *comparison) add(child crdt.RecordID, d verified.Difference) {
 	c.found = append(c.found, d)
 }
 
-// compareShared compares an entry of the pact with its local entry, if it has one.
+// compareShared compares the shared entry e with its local entry, or adds a difference if the local entry is missing.
 func (c *comparison) compareShared(e *entry) {
 	p := c.p
 	link, linked := p.Links.Of(e.child)
@@ -93,7 +98,7 @@ func (c *comparison) compareShared(e *entry) {
 	c.compareCopy(e, &link, local)
 }
 
-// addUncopied adds an entry that the system never had.
+// addUncopied adds a difference for a shared entry that was never copied to the system, unless the entry needs no copy.
 func (c *comparison) addUncopied(e *entry) {
 	p := c.p
 	rule := c.l.rule
@@ -111,7 +116,7 @@ func (c *comparison) addUncopied(e *entry) {
 	c.add(e.child, d)
 }
 
-// addAbsent adds a linked entry that the read lacks.
+// addAbsent adds a difference for a linked entry that the read lacks.
 func (c *comparison) addAbsent(e *entry, link *shadow.EntryLink) {
 	p := c.p
 	collection, rec, original := c.l.collection, p.Rec, isLocalOriginal(p, link)
@@ -119,7 +124,8 @@ func (c *comparison) addAbsent(e *entry, link *shadow.EntryLink) {
 	internal := e.content["internal"].AsBool() || e.forceInternal && !original
 	hidden := slices.Contains(rec.Partial, collection) && (!slices.Contains(rec.PublicOnly, collection) || internal)
 	switch {
-	case link.Gone && original: // the pact does not let this site withdraw it
+	// A user has deleted the original, but the pact does not let this site withdraw the entry.
+	case link.Gone && original:
 		d.Reason = verified.OneWay
 	case !link.Gone && (hidden || link.Key == "" || !capabilitiesOf(p, collection).Complete):
 		d.Reason, d.Message = verified.Unread, hiddenEntries
@@ -129,7 +135,7 @@ func (c *comparison) addAbsent(e *entry, link *shadow.EntryLink) {
 	c.add(e.child, d)
 }
 
-// compareOriginal compares an entry that was created in this system.
+// compareOriginal compares the shared entry e with its original, local, which was added in this system.
 func (c *comparison) compareOriginal(e *entry, link *shadow.EntryLink, local *connectors.Entry) {
 	d := verified.Difference{Kind: verified.KindEntry, Entry: local.Key, Reason: verified.Unsent}
 	sends, problem := c.l.sends(local)
@@ -145,13 +151,14 @@ func (c *comparison) compareOriginal(e *entry, link *shadow.EntryLink, local *co
 		d.Reason = verified.OneWay
 	case sends && unchanged && !e.deleted:
 		if link.Collection == connectors.Attachments || normalizedBody(c.l.rule.Text(local.Body, local.Format)) == normalizedBody(e.text("body")) {
-			return // the binding converts it differently now
+			return // the entry is unchanged, and only the binding's conversion of it differs now
 		}
 		d.Reason, d.Outgoing = verified.Drifted, true
 	}
 	c.add(e.child, d)
 }
 
+// addProblem adds the difference d, and explains it as if the entry were held for the problem.
 func (c *comparison) addProblem(child crdt.RecordID, d verified.Difference, problem *model.Problem) {
 	d = c.p.Explain(d, &model.Hold{
 		Record: child, Field: c.l.field, Code: problem.Code, Message: problem.Message, Outgoing: true, Quiet: problem.Keep,
@@ -159,7 +166,7 @@ func (c *comparison) addProblem(child crdt.RecordID, d verified.Difference, prob
 	c.add(child, d)
 }
 
-// compareCopy compares the copy of another system's entry.
+// compareCopy compares the shared entry e, which comes from another system, with its copy local.
 func (c *comparison) compareCopy(e *entry, link *shadow.EntryLink, local *connectors.Entry) {
 	p := c.p
 	d := verified.Difference{Kind: verified.KindEntry, Entry: local.Key, Reason: verified.Unwritten}
@@ -181,20 +188,23 @@ func (c *comparison) compareCopy(e *entry, link *shadow.EntryLink, local *connec
 		}
 	case link.Collection == connectors.Attachments, isTruncatedCopy(link.Collection, local, &input),
 		model.HasWords(local.Body, input.Body), model.HasWords(c.l.rule.Text(local.Body, local.Format), withoutFileNames(c.l.rule, e, looksLikeFileName)):
-		return // the system has rewritten it, the byline has changed, or a file of the comment is gone
+		// The difference is harmless: the system has rewritten the copy, the line that names the author has changed, or a file of
+		// the comment is gone.
+		return
 	default:
 		d.Reason = verified.Drifted
 	}
 	c.add(e.child, d)
 }
 
-// compareUnpaired adds a local entry that the pact lacks, unless it is not meant to be shared.
+// compareUnpaired adds a difference for a local entry that the pact lacks, unless the entry is not meant to be shared.
 func (c *comparison) compareUnpaired(local *connectors.Entry) {
 	p := c.p
 	l := c.l
 	d := verified.Difference{Kind: verified.KindExtraEntry, Entry: local.Key, Reason: verified.Unsent}
 	if link := l.entryLinks[local.Key]; !l.isUnlinked(local) {
-		if !link.Duplicate { // such as an erased entry, or the delete policy's comment
+		// A linked entry may rightly lack a shared entry, as an erased entry or the comment of on_delete does.
+		if !link.Duplicate {
 			return
 		}
 		d.Reason = verified.Unwritten
@@ -231,7 +241,8 @@ func (c *comparison) compareUnpaired(local *connectors.Entry) {
 	c.add(child, d)
 }
 
-// hashesFiles reports whether a file of the record is being downloaded. New comments and their other files may wait for that.
+// hashesFiles reports whether a file of the record is queued for the first attempt to compute its hash. New comments and their
+// other files may be waiting for that hash.
 func hashesFiles(p *Planner) bool {
 	return slices.ContainsFunc(p.Rec.Attachments(), func(file connectors.Entry) bool {
 		attempts, queued := p.Transfers[model.ReadFileItem(p.Shadow.Key, file.Key)]
@@ -239,14 +250,15 @@ func hashesFiles(p *Planner) bool {
 	})
 }
 
-// Distrust makes the next read treat a linked entry as changed, whatever its link says.
+// Distrust makes the next read treat a linked entry as changed, whatever its link says. field is the pact's field for the
+// collection, and key is the entry's local key.
 func Distrust(p *Planner, field crdt.Field, key string) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		if rule.Field() != field {
 			continue
 		}
 		if link, linked := p.Links.In(rule.Collection())[key]; linked {
-			link.ObservedDigest = model.Digest(nil) // no entry has it
+			link.ObservedDigest = model.Digest(nil) // no entry has this digest
 			putEntryLink(p, &link)
 			return
 		}

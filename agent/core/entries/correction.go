@@ -12,9 +12,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// If the copy of a comment cannot be edited, the new text is added as a correction: a further copy, whose text
-// begins with wording.Correction. The entry is then linked to that one. The earlier copies keep their links
-// (shadow.EntryLink.Superseded), so that they are not shared and a withdrawal reaches them.
+// This file handles an edited comment whose copy the agent cannot edit. The agent then adds the new text as a correction: a
+// further copy, whose text begins with wording.Correction. The shared entry is linked to the correction from then on. The earlier
+// copies are superseded (shadow.EntryLink.Superseded). They keep their links, so that they are not shared as new comments, and so
+// that the agent can still remove them if the author takes the comment back.
 
 // asCorrection returns e in the form in which a correction shows it.
 func (e *entry) asCorrection() *entry {
@@ -23,7 +24,8 @@ func (e *entry) asCorrection() *entry {
 	return &corrected
 }
 
-// shownBy returns e in the form that its copy c has.
+// shownBy returns e in the form that its copy c has, so that the two can be compared. The form says whether c is a correction,
+// whether c states the time of the original, and which files the agent has attached to c.
 func (e *entry) shownBy(p *Planner, c *connectors.Entry) *entry {
 	shown := *e
 	shown.attached = lists.Map(lists.Filter(p.Rec.Attachments(), func(file connectors.Entry) bool {
@@ -36,7 +38,7 @@ func (e *entry) shownBy(p *Planner, c *connectors.Entry) *entry {
 	return &shown
 }
 
-// copyText returns the text of a copy of e, without its byline.
+// copyText returns the text of a copy of e, without the byline that names the author.
 func (e *entry) copyText(rule model.CollectionRule) string {
 	if e.correction {
 		return wording.Correction + ":\n\n" + e.text("body")
@@ -52,7 +54,8 @@ func (e *entry) shownBody(rule model.CollectionRule) string {
 	return withoutFileNames(rule, e, func(name string) bool { return slices.Contains(e.attached, name) })
 }
 
-// mayUpdateCopy reports whether the agent can edit the copy of e, as far as it knows.
+// mayUpdateCopy reports whether the agent can edit the copy of e. It cannot if the connector lacks updates, or if the system has
+// already refused this version of a comment.
 func mayUpdateCopy(p *Planner, collection connectors.Collection, e *entry) bool {
 	h, _ := p.Hold(e.child, "")
 	refused := collection == connectors.Comments && h.IsRefusal() && h.Code != model.CodeFailed && h.Version == e.version
@@ -62,7 +65,7 @@ func mayUpdateCopy(p *Planner, collection connectors.Collection, e *entry) bool 
 // localCopy is a copy of an entry in the system.
 type localCopy struct {
 	link  shadow.EntryLink
-	entry *connectors.Entry // nil if the read lacks it
+	entry *connectors.Entry // nil if the read lacks the copy
 }
 
 // copyOf returns the copy that link names.
@@ -74,7 +77,7 @@ func copyOf(p *Planner, link shadow.EntryLink) localCopy {
 	return localCopy{link: link}
 }
 
-// supersededCopies returns the copies that corrections have followed, by entry.
+// supersededCopies returns the copies that a correction has superseded, by the ID of their shared entry.
 func supersededCopies(p *Planner, collection connectors.Collection) map[crdt.RecordID][]localCopy {
 	if collection != connectors.Comments {
 		return nil

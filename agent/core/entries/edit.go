@@ -16,19 +16,24 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// An entry has a single writer: changes and deletes sync only from the system in which it was
-// created. Its copies in other systems follow it.
+// This file captures the edits and deletes of comments, worklogs and files that are linked already. [Capture] calls compareEntry
+// for each linked entry that the read has, and captureMissingEntries for the entries that the read lacks.
+//
+// Only the original of an entry can change it. For example, if a comment was written in Jira, an edit in Jira updates the copy in
+// ServiceNow. An edit of the copy is not synced, and gets a quiet hold. An original that is deleted or made internal is
+// withdrawn, which makes the other systems remove their copies.
 
 // isLocalOriginal reports whether the linked local entry is the original of its child record, as
 // opposed to a copy.
 func isLocalOriginal(p *Planner, link *shadow.EntryLink) bool {
 	if link.AtMillis != 0 {
-		return link.CreatedHere // the ID check would mistake a copy for a lost original whose key it reuses
+		return link.CreatedHere // the check below would mistake a copy for the original if it reuses a lost original's key
 	}
 	return link.CreatedHere || p.EntryID(p.Shadow.Key, link.Collection, link.Key) == link.Child
 }
 
-// compareEntry captures changes of an entry that is already linked.
+// compareEntry captures the changes of the linked local entry c. A change of an original is shared. A user's change of a copy is
+// held. in is the record's open write, or nil.
 func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, link *shadow.EntryLink) {
 	observed := localDigest(link.Collection, c)
 	original, rebuilding := isLocalOriginal(p, link), p.IsRebuilding()
@@ -38,13 +43,16 @@ func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 		return
 	}
 	unchanged := link.ObservedDigest == observed && link.MissingMillis == 0 && !link.Gone
-	if unchanged && original { // the digest covers neither the binding nor all that decides whether an entry is sent
+	// An unchanged original may still need work, because the digest covers neither the binding nor everything else that decides
+	// whether an entry is sent.
+	if unchanged && original {
 		h, _ := p.Hold(link.Child, l.field)
-		withdrawalHeld := h.Code == model.CodeEntryDeleteDenied || h.Code == model.BrakeDeleteOut.Code() // and perhaps undone since
+		// A user may have undone a withdrawal that is held.
+		withdrawalHeld := h.Code == model.CodeEntryDeleteDenied || h.Code == model.BrakeDeleteOut.Code()
 		unchanged = !rebuilding && !withdrawalHeld && h.Code != model.CodeFileReplaced && l.excludes(c) == (link.SharedDigest == digestWithdrawn)
 	}
 	if unchanged || in != nil && in.Child == link.Child {
-		return // unchanged, or left to the confirmation of its open write
+		return // ConfirmWrite handles an entry that has an open write
 	}
 	if link.Gone && !original {
 		return // a stale read of a copy that the agent deleted
@@ -60,25 +68,28 @@ func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 	}
 	public := *c
 	public.Internal = false
-	if c.Internal && localDigest(link.Collection, &public) == link.ObservedDigest { // only hidden, as by a removal that was then refused
+	// The copy was made internal and is otherwise unchanged, as after a removal that hid the copy and was then refused.
+	if c.Internal && localDigest(link.Collection, &public) == link.ObservedDigest {
 		link.ObservedDigest = observed
 		putEntryLink(p, link)
 		p.CloseHold(link.Child, l.field) // see holdIfPublished
 		return
 	}
 	if h, _ := p.Hold(link.Child, ""); e.deleted && h.Code == model.CodeEntryNotRemoved && link.ObservedDigest != "" && link.ObservedDigest != observed {
-		link.ObservedDigest, link.SharedDigest = observed, digestWithdrawn // an operator overwrote it, as the hold asks
+		link.ObservedDigest, link.SharedDigest = observed, digestWithdrawn // an operator overwrote the copy, as the hold asks
 		putEntryLink(p, link)
 		return
 	}
-	if link.Superseded { // users may strike it out
+	// Users may edit a copy that a correction has superseded, for example to strike it out.
+	if link.Superseded {
 		link.ObservedDigest = observed
 		putEntryLink(p, link)
 		return
 	}
 	input := entryInputOf(l.rule, e.shownBy(p, c))
 	if link.ObservedDigest != "" && link.ObservedDigest != observed && !entryMatches(p, link.Collection, c, &input) {
-		if rebuilding { // it may be the agent's own update
+		// The shadow was lost, so the change may be an update by the agent that the store has forgotten.
+		if rebuilding {
 			linkEntry(p, l, c, link.Child, "")
 			return
 		}
@@ -96,11 +107,12 @@ func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 	p.CloseHold(link.Child, l.field)
 }
 
-// captureEntryChange emits the update or withdrawal of an original entry. e is its shared version.
+// captureEntryChange emits the update or the withdrawal of the original c. e is the shared entry as the pact has it now.
 func captureEntryChange(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, e *entry, link *shadow.EntryLink) {
 	rule := l.rule
 	sends, problem := l.sends(c)
-	if e.deleted && e.text("name") == nameWithComment && c.Comment == "" { // a lost store knew its deleted comment
+	// This file was withdrawn together with its comment. It stays withdrawn even if a new store no longer knows that comment.
+	if e.deleted && e.text("name") == nameWithComment && c.Comment == "" {
 		sends = false
 	}
 	content := sharedEntryContent(p, rule, c)
@@ -109,7 +121,7 @@ func captureEntryChange(p *Planner, l *collectionCtx, in *plan.Intent, c *connec
 	case problem != nil:
 		holdEntry(p, rule, e.child, problem.Code, problem.Message, problem.Keep)
 		return
-	case !sends && !e.deleted: // it became internal, or the binding no longer sends such entries
+	case !sends && !e.deleted: // the entry became internal, or the binding no longer sends such entries
 		if !emitWithdrawal(p, l, e, link, causeHidden) {
 			return
 		}
@@ -132,8 +144,8 @@ func captureEntryChange(p *Planner, l *collectionCtx, in *plan.Intent, c *connec
 	p.CloseHold(e.child, rule.Field())
 }
 
-// emitEntryUpdate emits the new content of an entry, and undeletes the entry if it was deleted. It
-// reports false if the update is held or not permitted.
+// emitEntryUpdate emits the new content of an entry, and undeletes the entry if it was deleted. changed is true if content
+// differs from the content of e. The function reports false if the update is held or not permitted.
 func emitEntryUpdate(p *Planner, rule model.CollectionRule, c *connectors.Entry, e *entry, content map[string]value.Value, changed bool) bool {
 	field, ok := p.Pact.Field(rule.Field())
 	if !ok || !field.MayWrite(p.Config.Site) {
@@ -151,7 +163,8 @@ func emitEntryUpdate(p *Planner, rule model.CollectionRule, c *connectors.Entry,
 			return false
 		}
 	}
-	if e.deleted { // first, because the hub takes an edit of a deleted entry for a conflict
+	// The undelete goes first, because the hub takes an edit of a deleted entry for a conflict.
+	if e.deleted {
 		life := p.Desired(at.Sibling(crdt.FieldLifecycle))
 		if !emitEntryRegister(p, &life, crdt.Lifecycle{}.Value(), when) {
 			return false
@@ -191,8 +204,8 @@ func emitEntryRegister(p *Planner, previous *crdt.Register, val value.Value, whe
 	return ok
 }
 
-// entryEditTime returns when an entry was changed or deleted: the time that the system reports, or
-// else an estimate since the previous read of the record.
+// entryEditTime returns when an entry was changed or deleted. That is the time edited, if the system reports it. Otherwise it is
+// the time of the record's last update, with an uncertainty that reaches back to the update that the previous read showed.
 func entryEditTime(p *Planner, edited time.Time) plan.EditTime {
 	switch updated := model.Millis(p.Rec.Updated); {
 	case !edited.IsZero():
@@ -203,16 +216,20 @@ func entryEditTime(p *Planner, edited time.Time) plan.EditTime {
 	return plan.EditTime{Class: crdt.EvidencePoll}
 }
 
-// If all entries of a collection are missing, the account may have lost access to them. Up to
-// maxEmptiedByUser of them count as deleted after emptiedWait; more need an operator. For files the limit
-// is maxRemovedTogether, because users add and remove them in batches.
+// These limits tell a user's deletes from a fault. If all entries of a collection are missing, for example, the agent's account
+// may just have lost access to them.
 const (
+	// maxRemovedTogether is the number of missing entries above which each delete counts toward the brake. If a record has lost
+	// all of its files, and more than this number, an operator must decide. Users add and remove files in batches.
 	maxRemovedTogether = 20
-	maxEmptiedByUser   = 3
-	emptiedWait        = 30 * time.Second
+	// If a record has lost all of its comments or worklogs, and more than maxEmptiedByUser, an operator must decide.
+	maxEmptiedByUser = 3
+	// emptiedWait is the time between the two reads that confirm the deletes, if a collection has lost all of its few entries.
+	emptiedWait = 30 * time.Second
 )
 
-// captureMissingEntries handles linked entries that are no longer in their collection.
+// captureMissingEntries handles the linked entries that the read lacks, and that a user may have deleted. It does nothing unless
+// the system returns the whole collection, or at least all of its public entries.
 func captureMissingEntries(p *Planner, l *collectionCtx, in *plan.Intent) {
 	collection := l.collection
 	publicOnly := slices.Contains(p.Rec.PublicOnly, collection)
@@ -235,12 +252,13 @@ func captureMissingEntries(p *Planner, l *collectionCtx, in *plan.Intent) {
 		}
 		if publicOnly {
 			if e, _ := loadEntry(p, l.rule, link.Child); e.content["internal"].AsBool() || !isLocalOriginal(p, &link) {
-				continue // it may only be hidden from the account
+				continue // the entry may only be hidden from the agent's account
 			}
 		}
 		missing = append(missing, link)
 	}
-	why, wait := causeMissing, model.MinAmbiguousWait // MaxStaleness is the lag of listings, not of reads
+	// The wait does not depend on MaxStaleness, which is the lag of listings and not of reads.
+	why, wait := causeMissing, model.MinAmbiguousWait
 	switch emptied := len(missing) == known; {
 	case emptied && (known > maxRemovedTogether || known > maxEmptiedByUser && collection != connectors.Attachments):
 		why = causeAllMissing
@@ -250,7 +268,8 @@ func captureMissingEntries(p *Planner, l *collectionCtx, in *plan.Intent) {
 		wait = emptiedWait
 	}
 	for i := range missing {
-		if p.BudgetExhausted() && len(missing)-i > maxEmptiedByUser { // the next step must not take the rest for a user's deletes
+		// The last few entries are handled even without budget. Otherwise the next step would take so few for a user's deletes.
+		if p.BudgetExhausted() && len(missing)-i > maxEmptiedByUser {
 			p.Requeue()
 			return
 		}
@@ -280,7 +299,8 @@ func captureMissingEntry(p *Planner, l *collectionCtx, link *shadow.EntryLink, w
 	captureRemovedEntry(p, l, link, why)
 }
 
-// captureRemovedEntry withdraws an original that is gone, or records that a copy is.
+// captureRemovedEntry handles a linked entry that is certainly gone. An original is withdrawn. The delete of a copy is not
+// synced, and gets a quiet hold unless the shared entry is deleted too.
 func captureRemovedEntry(p *Planner, l *collectionCtx, link *shadow.EntryLink, why cause) {
 	e, ok := loadEntry(p, l.rule, link.Child)
 	link.Gone = true
@@ -293,7 +313,7 @@ func captureRemovedEntry(p *Planner, l *collectionCtx, link *shadow.EntryLink, w
 			return
 		}
 		p.CloseHold(link.Child, l.field)
-	case e.deleted: // a user deleted the copy that the agent could not
+	case e.deleted: // a user deleted a copy that the agent could not delete
 		p.SpendRow()
 		unlinkEntry(p, link)
 		p.CloseHold(link.Child, "")

@@ -1,13 +1,13 @@
-// Package entries has the rules for the child collections of a linked record: comments, worklogs and
-// attachments.
+// Package entries has the rules for the child collections of a linked record: comments, worklogs and attachments.
 //
-// In the pact, each entry is a child record with two registers, its content and its lifecycle. In a
-// system, an entry link (shadow.EntryLink) connects that child record to the local entry, which is
-// either the original or a copy. Changes sync only from the original.
+// In the pact, each entry is a child record with two registers, its content and its lifecycle. In a system, an entry link
+// (shadow.EntryLink) connects that child record to a local entry. The local entry is the original if it was added in that system,
+// and a copy if the agent wrote it. Changes sync only from the original. An original that is deleted or made internal is
+// withdrawn, and the other systems then remove their copies.
 //
-// For each read, package stages calls [ConfirmWrite] for an open write, [Capture] to emit local
-// changes, and [Reconcile] to write remote ones. A record may have thousands of entries, so these
-// stop when the step's write budget is used up, and enqueue the record again.
+// For each read, package stages calls [ConfirmWrite] for an open write, [Capture] to emit local changes, and [Reconcile] to write
+// the changes from other systems. A record may have thousands of entries, so Capture and Reconcile stop when the step has used up
+// its budget for writes to the store, and queue the record again.
 //
 // Within agent, it may import keys/..., store/shadow, store/verified, effect, event, model, plan and wording.
 package entries
@@ -30,36 +30,54 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file converts between the three forms of an entry: the local entry that a read returns (connectors.Entry), the shared
+// entry in the pact (entry), and the input for writing a copy (connectors.EntryInput). It also decides which shared entries
+// belong to a record. Three special cases recur:
+//
+// A follower is a ticket that only receives the status and the comments of another shared record, as when a second customer has
+// reported the same bug.
+//
+// A ticket into which a user has merged other tickets also receives the entries of those tickets.
+//
+// A record's cutoff names the entries that another tool had synced before an operator paired the record, which means linking it
+// with an existing copy. Those entries are not synced again.
+
 // roleCustomer is the role of an author who is a customer.
 const roleCustomer = "customer"
 
 // entry is the pact's view of one entry in a child collection.
 type entry struct {
-	child         crdt.RecordID
-	author        wording.Author
-	authorEmail   string    // "" unless the pact shares it
-	site          crdt.Site // the site that wrote it
-	system        string    // the system that wrote it; "" for a help desk, whose comments no follower receives
-	atMillis      int64
-	content       map[string]value.Value // see entryContent
-	deleted       bool
-	forceInternal bool // the pact or the binding makes every copy internal
+	// child is the ID of the entry's child record.
+	child       crdt.RecordID
+	author      wording.Author
+	authorEmail string    // "" unless the pact shares it
+	site        crdt.Site // the site that has the original
+	// system is the system that has the original. It is "" for a help desk, so that no follower receives a help desk's comments.
+	system string
+	// atMillis is when the entry was added, on the clock of the agent that shared it.
+	atMillis int64
+	content  map[string]value.Value // see entryContent
+	deleted  bool
+	// forceInternal is true if the copy must be internal even if the original is public, for example because the pact says so.
+	forceInternal bool
 	// version is the op that set the entry's current state: its content op, or its lifecycle op if it
 	// was deleted with its content in place.
 	version crdt.OpID
-	// comment is the partComment of an attachment, or zero. Its author chooses it, so it may name no entry.
+	// comment is the ID of the comment with which a file was sent, or zero. The sender chooses the ID, so no entry may have it.
 	comment crdt.RecordID
-	// overflow is the content of the file of a shortened text; see overflowEntries.
+	// overflow is set only for a file that the agent attaches because a text is too long for the system. It has the whole text.
 	overflow string
-	// correction means that the copy in question is a correction; see asCorrection.
+	// correction is true if the copy that is being written or compared is a correction: a further comment with the edited text.
 	correction bool
-	// attached has the names of the files that the system shows with the copy of a comment. Its text does not repeat them.
+	// attached has the names of the files that the system shows with the copy of a comment. The copy's text omits these names.
 	attached []string
 }
 
 func (e *entry) text(part string) string { return e.content[part].AsText() }
 
 func (e *entry) digest() string { return model.Digest(e.content) }
+
+// internal reports whether a copy of e must be internal.
 func (e *entry) internal() bool { return e.forceInternal || e.content["internal"].AsBool() }
 
 // entryContent returns the editable parts of an entry, under the pact's names. The author, time and
@@ -89,8 +107,9 @@ func sharedEntryContent(p *Planner, rule model.CollectionRule, e *connectors.Ent
 	return entryContent(rule.Collection(), &shared)
 }
 
-// authorAndText returns who has written a local entry, and its text in the pact's markup. If the entry is a copy that is
-// passed on from another sync, the author is the one in its byline, and the text lacks that.
+// authorAndText returns who has written a local entry, and its text in the pact's markup. The entry may be a copy from another
+// sync that this sync passes on. The author is then taken from the copy's byline, the line that names the original author, and
+// the text is returned without that line.
 func authorAndText(p *Planner, rule model.CollectionRule, c *connectors.Entry) (wording.Author, string) {
 	text := rule.Text(c.Body, c.Format)
 	if p.Copies[rule.Collection()][c.Key] {
@@ -160,8 +179,8 @@ func loadEntries(p *Planner, rule model.CollectionRule) []entry {
 	return out
 }
 
-// loadEntry reads one entry. ok is false if it is incomplete, violates the pact, or belongs to
-// another collection or record. For a follower, it is also false unless the followed system wrote the entry.
+// loadEntry returns the shared entry child. ok is false if the entry is incomplete, violates the pact, or belongs to another
+// collection or record. For a follower, ok is also false unless the entry comes from the system that the follower follows.
 func loadEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID) (e entry, ok bool) {
 	field, ok := p.Pact.Field(rule.Field())
 	if !ok {
@@ -188,17 +207,19 @@ func loadEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID) (e en
 	}
 	e = decodeEntry(child, &r, val)
 	e.author.Side = p.Config.SideOf(e.site, e.system, e.author.Side.Name)
-	e.author.Late = p.Now-e.atMillis > wording.LateAfter.Milliseconds() // an existing copy has its own answer; see shownBy
+	// A new copy of an old entry states the time of the original. For an existing copy, shownBy replaces this value.
+	e.author.Late = p.Now-e.atMillis > wording.LateAfter.Milliseconds()
 	e.forceInternal = field.Visibility == pact.VisibilityInternal || rule.Hides()
 	if p.Shadow.IsFollower() {
 		if !plan.FollowsSystem(p.Shadow, e.site, e.system) {
 			return entry{}, false
 		}
-		// Developers may quote or address another customer.
+		// A follower's copies are internal if the system allows that, because developers may quote or address another customer.
 		e.forceInternal = e.forceInternal || capabilitiesOf(p, rule.Collection()).Internal
 	}
 	switch {
-	case e.isBlank(): // the two ops of a withdrawal may arrive apart
+	// A withdrawal first blanks the content and then deletes the entry, and these two ops may arrive apart.
+	case e.isBlank():
 		e.deleted = l.Deleted || mayWithdraw(p.Pact, field, e.site)
 	case l.Deleted:
 		e.deleted, e.version = true, life.Op.ID()
@@ -206,6 +227,7 @@ func loadEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID) (e en
 	return e, true
 }
 
+// decodeEntry returns the entry whose content register r has the decrypted value val.
 func decodeEntry(child crdt.RecordID, r *crdt.Register, val value.Value) entry {
 	author, _ := val.Get("author")
 	name, _ := author.Get("name")
@@ -229,13 +251,14 @@ func decodeEntry(child crdt.RecordID, r *crdt.Register, val value.Value) entry {
 	return e
 }
 
-// cutoffMargin covers coarse timestamps and clock skew. Entries this close to the moment of pairing
-// are identified by ID, so that a comment made just after it is never skipped.
+// cutoffMargin covers coarse timestamps and clock skew. A cutoff lists the entries of this last stretch before the pairing by
+// their IDs, so that a comment that is added just after the pairing is never skipped.
 const cutoffMargin = 10 * time.Minute
 
-// CutoffValue returns the value of a cutoff register, which lists the entries that another tool
-// synced before a record was paired: a time in milliseconds, followed by the IDs of the later
-// entries that exist already. The hub stores it, so it survives the loss of the agent's store.
+// CutoffValue returns the value of the cutoff register for a record that an operator pairs. The value is a list that starts with
+// a time in milliseconds. All entries before that time count as synced by another tool. The rest of the list has the IDs of the
+// later entries that exist already, and count as synced too. The hub stores the register, so it survives the loss of the agent's
+// store.
 func CutoffValue(p *Planner, e event.PairCommand) value.Value {
 	if e.SinceMillis != 0 {
 		return value.List(value.Int(e.SinceMillis))
@@ -260,7 +283,8 @@ func CutoffValue(p *Planner, e event.PairCommand) value.Value {
 
 // mergedEntries returns the entries of the records that were merged into this one.
 func mergedEntries(p *Planner, rule model.CollectionRule) (out []entry) {
-	for _, id := range p.Merged { // none for a follower, because they would include those of customers
+	// A follower has no merged records, because their entries would include the comments of customers.
+	for _, id := range p.Merged {
 		for _, child := range p.Children[id] {
 			if e, ok := loadEntry(p, rule, child); ok && !beforeCutoff(p, id, child, e.atMillis) {
 				out = append(out, e)
@@ -270,8 +294,8 @@ func mergedEntries(p *Planner, rule model.CollectionRule) (out []entry) {
 	return out
 }
 
-// skipCarriedEntry reports whether the system moved c here from a record that a user merged into
-// this one, after c was synced as part of that record. An entry that was not synced yet counts as new.
+// skipCarriedEntry reports whether c must not be shared, because a merge of two tickets has moved it here after it was synced as
+// part of the other ticket. A moved entry that was not synced yet counts as new, and the result is false.
 func skipCarriedEntry(p *Planner, l *collectionCtx, c *connectors.Entry) bool {
 	if c.MergedFrom == "" {
 		return false
@@ -292,7 +316,8 @@ func skipCarriedEntry(p *Planner, l *collectionCtx, c *connectors.Entry) bool {
 	if !shared || parent == p.Shadow.ID {
 		return false
 	}
-	if _, linked := p.Links.Of(child); !linked { // the link was lost with a store; without it, the entry would be written back as a copy
+	// The entry link was lost with a store. Without a link, the shared entry would be written back to this system as a copy.
+	if _, linked := p.Links.Of(child); !linked {
 		link := l.originalLink(c, child)
 		p.SpendRow()
 		p.Links.PutChild(link)
@@ -301,8 +326,9 @@ func skipCarriedEntry(p *Planner, l *collectionCtx, c *connectors.Entry) bool {
 	return true
 }
 
-// Adopt sets the cutoff register of a record that has just got its former link back. In place of IDs, the register has the time up to
-// which the entries of the agent's account are copies, on the system's clock.
+// Adopt sets the cutoff register of a record that has just got back the link f from an earlier sync. The register then has two
+// times and no IDs. The first is the earlier sync's cutoff. The second is the time, on the system's clock, up to which the
+// entries of the agent's account count as copies from that sync.
 func Adopt(p *Planner, f *shadow.Former) {
 	if len(p.Sys.Binding.Collections()) > 0 {
 		ended := f.EndedMillis + (p.ClockAhead + plan.MinClockCorrection).Milliseconds()
@@ -310,13 +336,14 @@ func Adopt(p *Planner, f *shadow.Former) {
 	}
 }
 
-// isFormerCopy reports whether the agent's account added c before the record was adopted. Its original may not be shared yet.
+// isFormerCopy reports whether the agent's account added c in an earlier sync; see [Adopt]. The original of such a copy may not
+// be shared in this sync yet.
 func isFormerCopy(p *Planner, c *connectors.Entry) bool {
 	list, ok := loadCutoff(p, p.Shadow.ID)
 	return ok && c.Author.Self && list.Len() == 2 && list.At(1).Kind() == value.KindInt && model.Millis(c.At) <= list.At(1).AsInt()
 }
 
-// loadCutoff returns the value of a record's cutoff register, if it has a valid one.
+// loadCutoff returns the value of a record's cutoff register. ok is false if the register is unwritten or invalid.
 func loadCutoff(p *Planner, id crdt.RecordID) (list value.Value, ok bool) {
 	r := p.Desired(p.KeyOf(id, crdt.CutoffField(p.Config.Site, p.System)))
 	if r.IsZero() {
@@ -326,7 +353,8 @@ func loadCutoff(p *Planner, id crdt.RecordID) (list value.Value, ok bool) {
 	return list, unreadable == nil && list.Kind() == value.KindList && list.Len() > 0
 }
 
-// beforeCutoff reports whether another tool synced an entry before its record was paired.
+// beforeCutoff reports whether another tool synced the entry child, which was added at atMillis, before its record parent was
+// paired.
 func beforeCutoff(p *Planner, parent, child crdt.RecordID, atMillis int64) bool {
 	list, ok := loadCutoff(p, parent)
 	if !ok {

@@ -16,11 +16,14 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Of a text that is too long for an op, only the beginning is shared. The whole text is shared as a file
-// that the local system does not have: its content is derived from the record whenever it is needed. The
-// file's name identifies its source and its content, so an edit withdraws the file and adds another.
+// This file sends a description or a comment that is too long for an op, such as a pasted log. The field or the comment is shared
+// with only the beginning of the text. The whole text is shared as an attached file. The local system does not have that file:
+// its content is derived from the record whenever it is needed.
+//
+// The file's name has a hash of its source, which is the field or the comment, and a hash of the text. An edit of the text
+// therefore withdraws the file and adds a new file.
 
-// fullTextKey starts the local key of such a file. Its name follows.
+// fullTextKey is the prefix of the local key of a long text's file. The file's name follows the prefix.
 const fullTextKey = "full-text:"
 
 const (
@@ -51,14 +54,14 @@ func IsFullText(attachment string) bool { return strings.HasPrefix(attachment, f
 type fullText struct {
 	file    connectors.Entry
 	text    string
-	field   crdt.Field        // of the text in the pact
+	field   crdt.Field        // the pact's field that has the text, or its comments
 	comment *connectors.Entry // nil for a field
 }
 
 func fieldSource(f crdt.Field) string { return "field " + string(f) }
 func commentSource(key string) string { return "comment " + key }
 
-// fullTexts returns the files of the long texts of rec, whether or not those are shared.
+// fullTexts returns a file for each long text of rec, whether or not the text is shared.
 func fullTexts(b model.Binding, rec *connectors.Record) (texts []fullText) {
 	long, ok := b.(model.LongTextBinding)
 	if !ok {
@@ -88,8 +91,8 @@ func fullTexts(b model.Binding, rec *connectors.Record) (texts []fullText) {
 	return texts
 }
 
-// FullText returns the content of an attachment of rec for which [IsFullText] is true. ok is false if the
-// text has changed.
+// FullText returns the content of an attachment of rec for which [IsFullText] is true. ok is false if rec no longer has that
+// text.
 func FullText(cfg *model.Config, system string, rec *connectors.Record, attachment string) (text string, ok bool) {
 	for _, full := range fullTexts(model.ForRecord(cfg.Systems[system].Binding, rec), rec) {
 		if full.file.Key == attachment {
@@ -99,8 +102,8 @@ func FullText(cfg *model.Config, system string, rec *connectors.Record, attachme
 	return "", false
 }
 
-// captureFullTexts withdraws the files of texts that were changed or withdrawn and, unless the record is
-// paused, emits those of the shared texts.
+// captureFullTexts withdraws the files of the long texts that were changed or withdrawn. Unless the record is paused, it also
+// shares a file for each long text whose beginning is shared. attachments is nil if the binding syncs no files.
 func captureFullTexts(p *Planner, in *plan.Intent, attachments *collectionCtx) {
 	if attachments == nil {
 		return
@@ -124,14 +127,16 @@ func captureFullTexts(p *Planner, in *plan.Intent, attachments *collectionCtx) {
 	}
 }
 
-// mayCarry reports whether a file of the field files shows the text of the field text to nobody else.
+// mayCarry reports whether a file in the pact's field files may carry a text from the pact's field text. The text of an internal
+// field may only go into a file that is internal too.
 func mayCarry(view *pact.Pact, files, text crdt.Field) bool {
 	carrier, _ := view.Field(files)
 	source, _ := view.Field(text)
 	return carrier != nil && source != nil && (source.Visibility != pact.VisibilityInternal || carrier.Visibility == pact.VisibilityInternal)
 }
 
-// isSourceUnread reports whether the read lacks the source of the file with a name, although that may still exist.
+// isSourceUnread reports whether the read lacks the field or the comment from which the file with this name was made, although
+// that source may still exist.
 func isSourceUnread(p *Planner, name string) bool {
 	for _, f := range p.Sys.Binding.Fields() {
 		if _, read := p.Observed(f); !read && strings.HasPrefix(name, namePrefix(fieldSource(f))) {
@@ -147,8 +152,8 @@ func isSourceUnread(p *Planner, name string) bool {
 	return false
 }
 
-// isBeginningShared reports whether the pact has the beginning of the text as it was just read. Whatever keeps
-// the text from being sent, such as a filter, a brake or a debounce time, thus keeps its file too.
+// isBeginningShared reports whether the pact has the beginning of the text as it was just read. A file is sent only if that is
+// true, so a filter, a brake or a debounce time that stops the text also stops its file.
 func isBeginningShared(p *Planner, full *fullText) bool {
 	if c := full.comment; c != nil {
 		link, linked := p.Links.In(connectors.Comments)[c.Key]
@@ -169,8 +174,8 @@ func isBeginningShared(p *Planner, full *fullText) bool {
 		strings.Contains(shared.AsText(), model.ShortenedMark)
 }
 
-// relinkFullText links e if it is the file of a local text whose link was lost with a store, and reports
-// whether it did. The file must not be written to the system as a copy.
+// relinkFullText links e if it is the file of a long text in this system, and its link was lost with a store. It reports whether
+// it linked e. Without the link, the file would be written to the system as a copy.
 func relinkFullText(p *Planner, e *entry) bool {
 	key := fullTextKey + e.text("name")
 	if !textFileName.MatchString(e.text("name")) || p.EntryID(p.Shadow.Key, connectors.Attachments, key) != e.child {
@@ -181,7 +186,8 @@ func relinkFullText(p *Planner, e *entry) bool {
 	return true
 }
 
-// DerivedIDs returns the IDs of the entries that stand in for the record's long texts, whether they are to be sent or written.
+// DerivedIDs returns the IDs of the files that stand in for the record's long texts: the files that this system sends, and the
+// files that it gets for received texts that exceed its limit.
 func DerivedIDs(p *Planner) (ids []crdt.RecordID) {
 	rule := RuleOf(p.Sys.Binding, connectors.Attachments)
 	if rule == nil {

@@ -10,6 +10,10 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
+// This file handles comments that show attached images, such as a screenshot. In some systems the text refers to an image by a
+// URL, which exists only once the image is attached there. A comment that was copied before its image is updated afterward.
+
+// imageNames returns the names of the images that the text of e shows.
 func imageNames(rule model.CollectionRule, e *entry) []string {
 	if images, ok := rule.(model.ImageRule); ok {
 		return images.ImageNames(e.text("body"))
@@ -17,12 +21,13 @@ func imageNames(rule model.CollectionRule, e *entry) []string {
 	return nil
 }
 
+// differsOnlyInURLs reports whether the texts a and b differ only in the URLs of their images.
 func differsOnlyInURLs(rule model.CollectionRule, a, b string) bool {
 	images, ok := rule.(model.ImageRule)
 	return ok && images.DiffersOnlyInURLs(a, b)
 }
 
-// withoutFileNames returns the text of e without the names of files at its end.
+// withoutFileNames returns the text of e without the names of files at its end. isFile decides whether a name is that of a file.
 func withoutFileNames(rule model.CollectionRule, e *entry, isFile func(name string) bool) string {
 	if images, ok := rule.(model.ImageRule); ok && rule.Collection() == connectors.Comments {
 		return images.WithoutFileNames(e.text("body"), isFile)
@@ -36,8 +41,8 @@ func looksLikeFileName(name string) bool {
 	return len(extension) > 1 && !strings.Contains(extension, " ")
 }
 
-// markCommentsMissingImages runs after a write has added an attachment. It schedules an update of
-// the copied comments that display the attachment but were written before it.
+// markCommentsMissingImages runs after the write in has added an entry. If the entry is a file, the function schedules an update
+// of each copied comment that shows the file but was written before the file was attached.
 func markCommentsMissingImages(p *Planner, in *plan.Intent) {
 	if in.Collection != connectors.Attachments || !capabilitiesOf(p, connectors.Comments).Update {
 		return
@@ -56,7 +61,7 @@ func markCommentsMissingImages(p *Planner, in *plan.Intent) {
 		if !ok || link.SharedDigest != e.digest() || !slices.Contains(imageNames(rule, &e), in.Entry.Name) || p.BudgetExhausted() {
 			continue
 		}
-		// A comment that displays an older file of that name keeps it.
+		// If the record has an older file with the same name, the comment keeps showing the older file.
 		if countAttachmentsNamed(p.Rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, entryInputOf(rule, e.shownBy(p, &c)).Body) {
 			link.SharedDigest = digestMissingImages
 			putEntryLink(p, &link)

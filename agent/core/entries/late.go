@@ -12,6 +12,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file handles late writes of entries. For example, the write of a comment times out, the agent gives it up and adds the
+// comment again, and then the first write takes effect after all. The ticket now has the comment twice. The second copy is a
+// duplicate, which must not be shared as a new comment, and which the agent deletes if it can.
+//
+// To recognize such entries, the store keeps each write that was given up for a while, as an unconfirmed write.
+
 // unconfirmedAdds returns [plan.Intent.Adds] for all unconfirmed writes of the record.
 func unconfirmedAdds(p *Planner, collection connectors.Collection) (adds []*plan.Intent) {
 	for _, late := range p.Unconfirmed() {
@@ -20,11 +26,12 @@ func unconfirmedAdds(p *Planner, collection connectors.Collection) (adds []*plan
 	return adds
 }
 
-// findLateAdd returns the unconfirmed write that added c, or nil. Equal content is preferred to
-// a match by correlation key or by enclosed text.
+// findLateAdd returns the unconfirmed write that added the local entry c, or nil. A write with equal content is preferred to a
+// write that matches only by its correlation key or by a part of the text.
 func findLateAdd(p *Planner, collection connectors.Collection, c *connectors.Entry) (match *plan.Intent) {
 	for _, late := range unconfirmedAdds(p, collection) {
-		isOwnWrite := slices.Contains(p.Unconfirmed(), late) // otherwise it is a file, which may have the key of its comment
+		// If late is not a write of its own, it is a file in the write of a comment, and may have the comment's correlation key.
+		isOwnWrite := slices.Contains(p.Unconfirmed(), late)
 		other := isOwnWrite && c.Correlation != "" && c.Correlation != p.Correlation(p.Pact, late.Child)
 		if other || !mayBeAddedBy(p, late, c) {
 			continue
@@ -39,25 +46,24 @@ func findLateAdd(p *Planner, collection connectors.Collection, c *connectors.Ent
 	return match
 }
 
-// addedEarlier reports whether c has the content of an unconfirmed write and not that of the open
-// write.
+// addedEarlier reports whether c has the content of an unconfirmed write, and not the content of the open write in.
 func addedEarlier(p *Planner, in *plan.Intent, c *connectors.Entry) bool {
 	late := findLateAdd(p, in.Collection, c)
 	return late != nil && entryMatches(p, in.Collection, c, &late.Entry) && !entryMatches(p, in.Collection, c, &in.Entry)
 }
 
-// captureLateEntry handles an unlinked entry that an unconfirmed write added, and reports whether c
-// is one. It becomes the copy of its child record, or a duplicate if there is a copy already. in is
-// the open write of the record, or nil.
+// captureLateEntry reports whether an unconfirmed write added the unlinked entry c. If so, it links c as the copy of the write's
+// shared entry, or marks c as a duplicate if that entry has a copy already. in is the record's open write, or nil.
 func captureLateEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) bool {
 	late := findLateAdd(p, l.collection, c)
 	if late == nil {
 		return false
 	}
 	if in.WritesEntry(late.Child) {
-		return true // decided once that write is confirmed
+		return true // the open write concerns the same entry, and must be confirmed first
 	}
-	if len(late.Files) == 0 && slices.Contains(p.Unconfirmed(), late) { // a write of several entries stays until it expires
+	// The write of a comment with files is kept until it expires, because it may explain further entries.
+	if len(late.Files) == 0 && slices.Contains(p.Unconfirmed(), late) {
 		p.DropUnconfirmed(late)
 	}
 	link, linked := p.Links.Of(late.Child)
@@ -81,10 +87,10 @@ func markDuplicateEntry(p *Planner, l *collectionCtx, c *connectors.Entry) {
 	putEntryLink(p, &link)
 }
 
-// holdPossibleCopy keeps a new entry of the agent's account from being shared if a write of the
-// agent may have added it: the collection has an ambiguous write whose content the system may have
-// rewritten, or the entry repeats the copy of an entry from another site. It reports whether c is
-// held.
+// holdPossibleCopy keeps a new entry of the agent's account from being shared if the agent itself may have added it, and reports
+// whether c is held. There are two reasons for that suspicion. The collection may have a write with an unknown outcome, whose
+// content the system may have rewritten. Or c may repeat a shared entry: it has that entry's correlation key, or the content of
+// an entry from another site.
 func holdPossibleCopy(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (held bool) {
 	if !c.Author.Self {
 		return false
@@ -105,8 +111,8 @@ func holdPossibleCopy(p *Planner, l *collectionCtx, in *plan.Intent, c *connecto
 	}, slices.ContainsFunc(append(in.Adds(collection), unconfirmedAdds(p, collection)...), mayHaveAdded) || slices.ContainsFunc(known, repeats))
 }
 
-// RemoveDuplicateEntry starts the delete of one duplicate entry, and reports whether it did. It
-// opens a hold for each duplicate that the connector cannot delete. duplicates is the result of [Capture].
+// RemoveDuplicateEntry starts the delete of one duplicate entry, and reports whether it started a write. It opens a hold for each
+// duplicate that the connector cannot delete. duplicates is the result of [Capture].
 func RemoveDuplicateEntry(p *Planner, duplicates []shadow.EntryLink) (opened bool) {
 	for i := range duplicates {
 		link := &duplicates[i]
@@ -130,8 +136,8 @@ func holdDuplicateEntry(p *Planner, key connectors.Key, link *shadow.EntryLink, 
 	p.OpenHold(DuplicateHold(link.Child, key, "entry "+link.Key+" in "+string(link.Collection), reason))
 }
 
-// undoLateEntryUpdate handles a copy whose content an unconfirmed update set back, and reports
-// whether c is one. Reconcile then writes the current content again.
+// undoLateEntryUpdate reports whether an unconfirmed update has taken effect late, and has set the copy c back to an older text.
+// If so, it stores the older text's digest in the link, so that [Reconcile] writes the current text again.
 func undoLateEntryUpdate(p *Planner, field crdt.Field, c *connectors.Entry, link *shadow.EntryLink) bool {
 	for _, late := range p.Unconfirmed() {
 		if late.Kind != connectors.WriteUpdateEntry || late.Child != link.Child || !entryMatches(p, link.Collection, c, &late.Entry) {
@@ -146,7 +152,8 @@ func undoLateEntryUpdate(p *Planner, field crdt.Field, c *connectors.Entry, link
 	return false
 }
 
-// DuplicateHold returns the hold of a duplicate record or entry. subject names it for the operator.
+// DuplicateHold returns the hold of a duplicate record or entry. subject names the duplicate for the operator, and reason says
+// why the agent has not deleted it.
 func DuplicateHold(id crdt.RecordID, key connectors.Key, subject, reason string) model.Hold {
 	return model.Hold{
 		Record: id, Key: key, Code: model.CodeDuplicate,

@@ -14,8 +14,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Some systems add a header or a footer to every comment. If their comments have no correlation key
-// either, a copy can be recognized only by the text that it contains.
+// This file matches local entries that have no link with shared entries, by their content. That is needed after the store was
+// lost, after a record has moved, or when a new sync continues an earlier sync. The first half finds copies that the agent wrote.
+// The second half, from adoptOrphans on, finds originals that users wrote.
+//
+// Some systems add a header or a footer to every comment. If their comments have no correlation key either, a copy can be
+// recognized only by the text that it contains.
 
 // IsKeylessOwnComment reports whether c is a comment by the agent's account without a correlation
 // key.
@@ -32,8 +36,9 @@ func enclosesEntry(collection connectors.Collection, c *connectors.Entry, input 
 	return IsKeylessOwnComment(collection, c) && text != "" && strings.Contains(normalizedBody(c.Body), text)
 }
 
-// findEnclosedEntry returns the unlinked entry of another site with the longest text that c
-// contains, or nil. It finds the copies that were written before a store was lost.
+// findEnclosedEntry finds the shared entry for a copy c that was written before a store was lost. Among the unlinked entries from
+// other sites, it returns the entry with the longest text that c contains. Failing that, it returns an entry of which c is a
+// truncated copy, or nil.
 func findEnclosedEntry(p *Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
 	if !p.Self.IsRecovered() || !IsKeylessOwnComment(l.collection, c) {
 		return nil
@@ -51,8 +56,10 @@ func findEnclosedEntry(p *Planner, l *collectionCtx, c *connectors.Entry, unlink
 	return best
 }
 
-// findFormerOriginal is like findEnclosedEntry for a copy from an earlier sync, whose byline may have had another form. It compares only
-// letters and digits, because the copy has been converted to the system's markup.
+// findFormerOriginal finds the shared entry for a copy c from an earlier sync, or returns nil. Among the unlinked entries that
+// are not newer than c, it returns the entry with the longest text that c contains. It ignores the line that names the author,
+// which may have had another form then. It compares only letters and digits, because the copy was converted to the system's
+// markup.
 func findFormerOriginal(p *Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
 	if len(unlinked) == 0 || !isFormerCopy(p, c) {
 		return nil
@@ -67,7 +74,7 @@ func findFormerOriginal(p *Planner, l *collectionCtx, c *connectors.Entry, unlin
 	return best
 }
 
-// isOutdatedFormerCopy reports whether an earlier sync has added c as the copy of e, which was edited or deleted afterward.
+// isOutdatedFormerCopy reports whether an earlier sync added c as the copy of e, and e was edited or deleted afterward.
 func isOutdatedFormerCopy(p *Planner, l *collectionCtx, c *connectors.Entry, e *entry) bool {
 	if len(p.Former.Copies) == 0 || l.collection != connectors.Comments {
 		return false
@@ -76,12 +83,13 @@ func isOutdatedFormerCopy(p *Planner, l *collectionCtx, c *connectors.Entry, e *
 	return link.HadOtherContent(p.Former.Copies)
 }
 
+// wordsOf returns the runs of letters and digits in text, separated by single spaces.
 func wordsOf(text string) string {
 	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }), " ")
 }
 
-// addedAfterDeletion reports whether c was added after e was deleted. If c were linked as a copy of
-// e, it would be deleted too.
+// addedAfterDeletion reports whether the local entry c was added after the shared entry e was deleted. Such an entry must not be
+// linked as a copy of e, because the agent would then delete it too.
 func addedAfterDeletion(p *Planner, l *collectionCtx, c *connectors.Entry, e *entry) bool {
 	if !e.deleted {
 		return false
@@ -90,18 +98,20 @@ func addedAfterDeletion(p *Planner, l *collectionCtx, c *connectors.Entry, e *en
 	return c.At.Add(-p.ClockAhead).UnixMilli()-p.Self.AheadMillis > life.Op.Stamp.Millis()
 }
 
-// An entry's ID derives from the local keys under which it was first emitted, so after a move only
-// its entry link identifies it. An orphan is a shared entry of this site without that link. Either
-// the store was lost, or the entry is a file under a new key that has not been read yet.
+// An entry's ID derives from the local keys that the record and the entry had when the entry was first shared. After a move, only
+// the entry link connects the local entry with that ID. An orphan is a shared entry from this site that lacks the link. Either
+// the store was lost, or the entry is a file under a new key whose content has not been read yet.
 
 // MaxOrphanTimeDiff is how much two estimates of a system's clock may shift an entry's time.
 const MaxOrphanTimeDiff = time.Minute
 
-// adoptOrphans links orphans to the matching local entries, even if those have become internal. in
-// is the record's open intent, or nil.
+// adoptOrphans links each orphan to the local entry that matches it, even if the local entry has become internal. Otherwise that
+// entry would be shared a second time. in is the record's open write, or nil.
 func adoptOrphans(p *Planner, l *collectionCtx, in *plan.Intent) {
 	st := p.State
-	// Without the recovery key, a new store derives other IDs for the same entries. So does a peer.
+	// Orphans exist only if an entry's ID can change. A record with a natural key can move to another local key. A record can
+	// also move to a peer, which is another project of the same account. And a new store without the recovery key derives other
+	// IDs.
 	if len(p.Pact.Key)+len(p.Sys.Peers) == 0 && !st.LinksUnreadable {
 		return
 	}
@@ -124,8 +134,9 @@ func adoptOrphans(p *Planner, l *collectionCtx, in *plan.Intent) {
 	}
 }
 
-// adoptOrphan links e, unless it is linked, to the first unlinked entry of sameContent. Author and
-// time must match too, unless an old link shows that e was a local original.
+// adoptOrphan links e to the first unlinked entry in sameContent, unless e is linked already. wasOriginal is true if an old link
+// shows that the original of e was in this system, and equal content then suffices. Otherwise storeLost must be true, and the
+// author and the time must match too.
 func adoptOrphan(p *Planner, l *collectionCtx, e *entry, sameContent []*connectors.Entry, wasOriginal, storeLost bool) {
 	at := slices.IndexFunc(sameContent, func(c *connectors.Entry) bool {
 		diff := c.At.Add(-p.ClockAhead).Sub(time.UnixMilli(e.atMillis)).Abs()
@@ -142,9 +153,9 @@ func adoptOrphan(p *Planner, l *collectionCtx, e *entry, sameContent []*connecto
 	putEntryLink(p, &link)
 }
 
-// unsentEntries classifies the unlinked entries that users wrote. shared has the IDs of those that
-// are already shared under their current keys. unsent has the others by content digest. An internal
-// entry is also listed, last, under the digest that it would have if it were public.
+// unsentEntries classifies the unlinked entries that users wrote. shared is true for the ID of each entry that is already shared
+// under its current keys. unsent has the other entries, by the digest of their content. An internal entry is also listed under
+// the digest that it would have if it were public, after the public entries.
 func unsentEntries(p *Planner, l *collectionCtx) (unsent map[string][]*connectors.Entry, shared map[crdt.RecordID]bool) {
 	unsent, shared = map[string][]*connectors.Entry{}, map[crdt.RecordID]bool{}
 	var internal []*connectors.Entry

@@ -13,11 +13,14 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// A received text that exceeds the system's limit is shortened there, and attached in full. That file is
-// the copy of an entry that no pact has: loadEntries derives the entry from the text. When the text is
-// edited or withdrawn, the entry reads as deleted, and the file is removed like any withdrawn copy.
+// This file handles a received text that is too long for the system, such as a long description. The system gets a shortened
+// text, and the whole text as an attached file, which is called an overflow.
+//
+// The agent treats that file as the copy of a shared entry, although no pact has such an entry: loadEntries derives it from the
+// text. When the text is edited or withdrawn, the derived entry counts as deleted, and the file is removed like the copy of any
+// deleted entry.
 
-// The ID of such an entry is overflowTag, a hash of its source and a hash of its content.
+// The ID of an overflow's entry consists of overflowTag, a hash of its source (the field or the comment), and a hash of the text.
 const (
 	overflowTag     = "\x00text"
 	overflowIDBytes = len(overflowTag) + 6 // without the hash of the content
@@ -25,12 +28,14 @@ const (
 
 func isOverflow(child crdt.RecordID) bool { return bytes.HasPrefix(child[:], []byte(overflowTag)) }
 
+// overflowPrefix returns the start of the IDs of all overflows that this record has had for one source.
 func overflowPrefix(p *Planner, source string) string {
 	sum := sha256.Sum256(append(p.Shadow.ID[:], source...))
 	return (overflowTag + string(sum[:]))[:overflowIDBytes]
 }
 
-// overflowEntry returns the entry for the file of a text. from is the text's comment, or describes its field.
+// overflowEntry returns the entry for the file that has the whole text. from provides the entry's author, time and version. It is
+// the shared comment, or for a field an entry that is made up from the field's op.
 func overflowEntry(p *Planner, source, text string, from entry) entry {
 	file := textFile(source, text)
 	file.Internal = from.internal()
@@ -39,8 +44,8 @@ func overflowEntry(p *Planner, source, text string, from entry) entry {
 	return from
 }
 
-// overflowEntries returns the entries of the files that a record should have for its shortened texts, and
-// deleted entries for those that it has but should not.
+// overflowEntries returns an entry for each file that the record should have for its shortened texts. It also returns a deleted
+// entry for each such file that the record has but no longer needs.
 func overflowEntries(p *Planner, rule model.CollectionRule) []entry {
 	caps := capabilitiesOf(p, connectors.Attachments)
 	field, bound := p.Pact.Field(rule.Field())
@@ -49,7 +54,8 @@ func overflowEntries(p *Planner, rule model.CollectionRule) []entry {
 	}
 	written := writtenOverflows(p)
 	wanted := commentOverflows(p, written)
-	if caps.Delete { // otherwise each edit of the field would leave a file behind
+	// Fields get overflows only if the system can delete files. Otherwise each edit of a field would leave a file behind.
+	if caps.Delete {
 		wanted = append(wanted, fieldOverflows(p)...)
 	}
 	for i := range wanted {
@@ -64,7 +70,7 @@ func overflowEntries(p *Planner, rule model.CollectionRule) []entry {
 	return wanted
 }
 
-// writtenOverflows returns the IDs of the entries whose files are in the read.
+// writtenOverflows returns the IDs of the overflows whose files are in the read.
 func writtenOverflows(p *Planner) (ids []crdt.RecordID) {
 	if !slices.ContainsFunc(p.Rec.Attachments(), func(c connectors.Entry) bool { return textFileName.MatchString(c.Name) }) {
 		return nil
@@ -78,9 +84,12 @@ func writtenOverflows(p *Planner) (ids []crdt.RecordID) {
 	return ids
 }
 
-// commentOverflows returns the entries for the copies of comments that are shortened.
+// commentOverflows returns an overflow's entry for each copied comment that is shortened. written is the result of
+// writtenOverflows.
 func commentOverflows(p *Planner, written []crdt.RecordID) (out []entry) {
-	var marked []string // a format may escape the mark's parentheses
+	// marked has the keys of the copies that say that they are shortened. The search omits the mark's parentheses, which a format
+	// may escape.
+	var marked []string
 	for _, c := range p.Rec.Comments() {
 		if c.Author.Self && strings.Contains(c.Body, strings.Trim(model.ShortenedMark, "()")) {
 			marked = append(marked, c.Key)
@@ -96,7 +105,8 @@ func commentOverflows(p *Planner, written []crdt.RecordID) (out []entry) {
 		link := links[key]
 		source := commentSource(link.Child.String())
 		hasFile := slices.ContainsFunc(written, func(id crdt.RecordID) bool { return string(id[:overflowIDBytes]) == overflowPrefix(p, source) })
-		if link.Gone || link.Duplicate || link.Superseded || isLocalOriginal(p, &link) || !hasFile && !slices.Contains(marked, key) {
+		isCurrentCopy := !link.Gone && !link.Duplicate && !link.Superseded && !isLocalOriginal(p, &link)
+		if !isCurrentCopy || !hasFile && !slices.Contains(marked, key) {
 			continue
 		}
 		e, ok := loadEntry(p, rule, link.Child)
@@ -114,7 +124,7 @@ func commentOverflows(p *Planner, written []crdt.RecordID) (out []entry) {
 	return out
 }
 
-// fieldOverflows returns the entries for the fields that are shortened.
+// fieldOverflows returns an overflow's entry for each field that is shortened in the system.
 func fieldOverflows(p *Planner) (out []entry) {
 	b := p.BindingOf(p.System)
 	long, ok := b.(model.LongTextBinding)

@@ -9,11 +9,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file repairs the entry links of a record that was restored from a backup, moved, or created anew. Its comments and files
+// may then be missing or have other keys, although no user has deleted or added them. It starts at [RelinkEntries].
+
 // maxEntryRelinks limits the entry links that one step changes, to keep the transaction small.
 const maxEntryRelinks = 512
 
-// linkedEntry returns the observed entry of a link, or nil. A restored system reuses keys, so the
-// time must match too.
+// linkedEntry returns the entry in observed that link names, or nil. A restored system reuses keys, so the time must match too.
 func linkedEntry(observed []connectors.Entry, link *shadow.EntryLink) *connectors.Entry {
 	for i := range observed {
 		if c := &observed[i]; c.Key == link.Key && (link.AtMillis == 0 || link.AtMillis == model.Millis(c.At)) {
@@ -23,17 +25,18 @@ func linkedEntry(observed []connectors.Entry, link *shadow.EntryLink) *connector
 	return nil
 }
 
-// entryKeyReused reports whether link belongs to a missing entry whose key c has reused.
+// entryKeyReused reports whether link belongs to an earlier entry that is missing, and c is a different entry with the same key.
 func entryKeyReused(link *shadow.EntryLink, c *connectors.Entry) bool {
 	return (link.Gone || link.MissingMillis != 0) && link.AtMillis != 0 && link.AtMillis != model.Millis(c.At)
 }
 
-// eachEntryLink calls fn for the entry links of a record's collections in key order, with the
-// observed entry or nil.
+// eachEntryLink calls fn for each entry link of the record, in the order of the keys. The last argument of fn is the local entry,
+// or nil if that has newly gone missing.
 func eachEntryLink(p *Planner, fn func(*collectionCtx, *shadow.EntryLink, *connectors.Entry)) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		entryLinks := p.Links.In(rule.Collection())
-		observed := slices.Clone(p.Rec.Children[rule.Collection()]) // cloned: a stored hash may belong to the key's previous file
+		// The hashes are filled into a clone, because a stored hash may belong to an earlier file with the same key.
+		observed := slices.Clone(p.Rec.Children[rule.Collection()])
 		if rule.Collection() == connectors.Attachments {
 			fillFileSums(p, observed)
 		}
@@ -46,7 +49,9 @@ func eachEntryLink(p *Planner, fn func(*collectionCtx, *shadow.EntryLink, *conne
 			link := entryLinks[key]
 			c := linkedEntry(byKey[key], &link)
 			if c == nil && (IsFullText(key) || link.Gone || link.MissingMillis != 0 || slices.Contains(p.Rec.Partial, link.Collection)) {
-				continue // never in a read, already known to be missing, or not read
+				// The entry's absence is no news: it is the file of a long text, which no read has, or it is known to be missing,
+				// or the read is partial.
+				continue
 			}
 			fn(l, &link, c)
 		}
@@ -61,12 +66,12 @@ func CollectionsDiffer(p *Planner) (differ bool) {
 	return differ
 }
 
-// RelinkEntries updates the entry links of a local record that was restored, moved or recreated.
-// Missing entries do not count as deleted, and are written again. Copies get the shared content. If
-// discard is set, changes of original entries are not sent.
+// RelinkEntries updates the entry links of a local record that was restored, moved or recreated. A missing entry does not count
+// as deleted, and is written again. A copy that differs gets the shared content. If discard is true, the changes of the originals
+// are not sent.
 //
-// more reports that only one batch was done and another read is queued. The caller must not process
-// the record further.
+// more is true if only one batch of links was done, and another read is queued. The caller must then not process the record
+// further.
 func RelinkEntries(p *Planner, discard bool) (more bool) {
 	changed := 0
 	eachEntryLink(p, func(l *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) {
@@ -105,8 +110,8 @@ func RelinkEntries(p *Planner, discard bool) (more bool) {
 	return more
 }
 
-// MoveCollections calls RelinkEntries for a record under a new key, and then moves its file hashes
-// and holds. more is as for RelinkEntries.
+// MoveCollections calls [RelinkEntries] for a record that has a new local key, and then moves the hashes of its files and the
+// holds of its entries to that key. more is true if work remains, and another read is queued.
 func MoveCollections(p *Planner) (more bool) {
 	if RelinkEntries(p, false) {
 		return true
@@ -119,17 +124,18 @@ func MoveCollections(p *Planner) (more bool) {
 	return true
 }
 
-// relinkByContent moves the link of a missing entry to an unlinked entry with the same content, or
-// else deletes it.
+// relinkByContent moves the link of a missing entry to an unlinked entry with the same content. If there is no such entry, it
+// ends the link.
 func relinkByContent(p *Planner, l *collectionCtx, link shadow.EntryLink) {
 	old := link
 	if old.AtMillis == 0 {
-		old.AtMillis = -1 // any later entry with this key is a different one
+		old.AtMillis = -1 // any later entry with this key then counts as a different entry
 	}
 	unlinkEntry(p, &old)
 	p.CloseHold(link.Child, "")
 	p.CloseHold(link.Child, l.field)
-	if link.Collection == connectors.Attachments { // a later file with this key is a different one
+	// The sum is deleted, because a later file with this key is a different file.
+	if link.Collection == connectors.Attachments {
 		setFileSum(p, p.Shadow.Key, link.Key, nil)
 	}
 	delete(l.entryLinks, link.Key)
@@ -150,8 +156,8 @@ func relinkByContent(p *Planner, l *collectionCtx, link shadow.EntryLink) {
 	}
 }
 
-// UnlinkMissingCopies unlinks the copies of entries that the system no longer has. The agent may
-// have deleted them itself, so they are written again if their originals exist.
+// UnlinkMissingCopies unlinks the copies that the system no longer has, without taking them for a user's deletes. The agent may
+// have deleted such a copy itself, so the copy is written again if its original exists.
 func UnlinkMissingCopies(p *Planner) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		collection := rule.Collection()

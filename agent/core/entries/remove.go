@@ -17,15 +17,19 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// A copy must not keep content that its author has taken back. The agent tries the system's ways to
-// remove it in turn, and the copy's hold records which one was refused. If none works, it reports that
-// in the entry's crdt.HeldField, and the author's agent opens a hold too.
+// This file removes content from copies after its author has taken it back. For example, a user pastes a password into a comment,
+// and then deletes the comment, makes it internal, or edits the password out. A copy that still shows such content is exposed.
+// [Reconcile] calls removeWithdrawn for it.
+//
+// The agent tries the system's ways to remove the content in turn, such as a delete and then an update. The copy's hold records
+// that the first way was refused. If no way works, the agent publishes a report in the entry's crdt.HeldField. The author's agent
+// then opens a hold too; see [ReceiveCopyReport].
 
 // rejectedPrefix starts the code of a hold for a write that the system rejected.
 const rejectedPrefix = "system."
 
-// exposesWithdrawn reports whether the copy c shows something that e no longer does. c is nil if the
-// read lacks the copy.
+// exposesWithdrawn reports whether the copy c shows content that the author has taken back from the shared entry e. That is the
+// case if e is deleted, has become internal, or has lost a significant part of its text. c is nil if the read lacks the copy.
 func exposesWithdrawn(p *Planner, rule model.CollectionRule, e *entry, link *shadow.EntryLink, c *connectors.Entry) bool {
 	switch {
 	case link.SharedDigest == digestWithdrawn:
@@ -40,12 +44,13 @@ func exposesWithdrawn(p *Planner, rule model.CollectionRule, e *entry, link *sha
 	return e.content["internal"].AsBool() && !c.Internal || editOf(p, rule, e, c).Loss >= plan.TextCut
 }
 
-// exposingCopies returns those of the copies of e for which exposesWithdrawn is true.
+// exposingCopies returns the copies of e for which exposesWithdrawn is true.
 func exposingCopies(p *Planner, rule model.CollectionRule, e *entry, copies []localCopy) []localCopy {
 	return lists.Without(copies, func(c localCopy) bool { return !exposesWithdrawn(p, rule, e, &c.link, c.entry) })
 }
 
-// bringsNewWords reports whether e has words that its newest copy c lacks, other than in place of a secret.
+// bringsNewWords reports whether e has words that its newest copy c lacks. The result is false if the edit has concealed a
+// secret.
 func bringsNewWords(p *Planner, rule model.CollectionRule, e *entry, c localCopy) bool {
 	if e.deleted || c.entry == nil || c.link.SharedDigest == e.digest() {
 		return false
@@ -54,13 +59,14 @@ func bringsNewWords(p *Planner, rule model.CollectionRule, e *entry, c localCopy
 	return edit.Adds && edit.Loss < plan.TextConcealed
 }
 
-// editOf classifies the change that makes the copy c show e.
+// editOf classifies the edit that leads from the text of the copy c to the text of e.
 func editOf(p *Planner, rule model.CollectionRule, e *entry, c *connectors.Entry) plan.TextEdit {
 	return plan.CompareTexts(rule.Text(c.Body, c.Format), rule.Text(entryInputOf(rule, e.shownBy(p, c)).Body, ""))
 }
 
-// removals returns the writes that can take withdrawn content out of the copy c, best first. The copy of
-// a live entry is added again after its delete.
+// removals returns the writes that can take withdrawn content out of the copy c, best first. An update usually comes before a
+// delete. The delete comes first if e is deleted, or if the system would keep the removed text as an old version. If e is not
+// deleted, its copy is added again after a delete.
 func removals(p *Planner, rule model.CollectionRule, e *entry, c *connectors.Entry) (writes []connectors.Write) {
 	caps := capabilitiesOf(p, rule.Collection())
 	w := connectors.Write{Key: p.Rec.Key, Collection: rule.Collection(), Entry: entryInputOf(rule, e.shownBy(p, c))}
@@ -86,8 +92,10 @@ func removals(p *Planner, rule model.CollectionRule, e *entry, c *connectors.Ent
 	return writes
 }
 
-// removeWithdrawn starts the next write that takes withdrawn content out of the exposed copies, and reports
-// whether it did. If there is none, it holds them and reports that to the author. newest is the entry's linked copy.
+// removeWithdrawn starts the next write that takes withdrawn content out of the exposed copies of e, and reports whether it
+// started a write. If no write is left to try, it opens a hold and tells the author's agent. A comment may have several copies,
+// because a system that cannot edit comments gets each edit as a further comment, a correction. newest is the copy that e is
+// linked to.
 func removeWithdrawn(p *Planner, rule model.CollectionRule, e *entry, exposed []localCopy, newest localCopy) (started bool) {
 	c := exposed[0].entry
 	old, held := p.Hold(e.child, "")
@@ -109,7 +117,7 @@ func removeWithdrawn(p *Planner, rule model.CollectionRule, e *entry, exposed []
 	default:
 		writes := removals(p, rule, e, c)
 		if len(writes) == 0 && rule.Collection() == connectors.Comments && bringsNewWords(p, rule, e, newest) {
-			return updateCopy(p, rule, e, newest) // the hold follows the correction
+			return updateCopy(p, rule, e, newest) // the correction is added first, and the hold opens afterward
 		}
 		reason, version = "the system's API cannot do that", e.version
 		if held && strings.HasPrefix(old.Code, rejectedPrefix) && len(writes) > 0 {
@@ -141,6 +149,8 @@ func holdCopy(p *Planner, rule model.CollectionRule, e *entry, c *connectors.Ent
 
 const refusedReason = "the system refused: "
 
+// notRemovedMessage returns the message of the hold for copies that keep withdrawn content. atMillis is the time of their
+// original.
 func notRemovedMessage(copies []localCopy, atMillis int64, reason string) string {
 	var names []string
 	for i := range copies {
@@ -150,16 +160,19 @@ func notRemovedMessage(copies []localCopy, atMillis int64, reason string) string
 		"); have an administrator remove it, and acknowledge this if it stays open"
 }
 
-// reportCopy publishes whether this system's copy of e keeps withdrawn content.
+// reportCopy publishes whether this system's copy of e keeps withdrawn content. It emits an op only if the report changes.
 func reportCopy(p *Planner, rule model.CollectionRule, e *entry, keeps bool) {
-	if isOverflow(e.child) || p.Shadow.IsFollower() { // no other site knows of this copy
+	// No other site knows of a file that the agent attached for an over-long text. Nor does it know of the copies in a follower,
+	// which is a ticket that only receives another record's status and comments.
+	if isOverflow(e.child) || p.Shadow.IsFollower() {
 		return
 	}
 	key := p.ChildKey(rule.Field(), e.child, crdt.HeldField(p.Config.Site, p.System))
 	r := p.Desired(key)
 	report := value.Null()
 	if keeps {
-		report = value.Text(e.version.String()) // so that a further withdrawal reopens an acknowledged hold
+		// The report names the version, so that a further withdrawal reopens a hold that an operator has acknowledged.
+		report = value.Text(e.version.String())
 	} else if r.IsZero() {
 		return
 	}
@@ -170,25 +183,27 @@ func reportCopy(p *Planner, rule model.CollectionRule, e *entry, keeps bool) {
 	p.Overwrite(&r, plan.PolledOp(key, report))
 }
 
-// IsCopyReport reports whether f, a register of an entry, is a system's report about its copy. The hold
-// for it has the same field name.
+// IsCopyReport reports whether f, a register of an entry, is a system's report that its copy keeps withdrawn content. The
+// author's hold for that report has f as its field.
 func IsCopyReport(f crdt.Field) bool {
 	_, _, ok := f.HeldOf()
 	return ok
 }
 
-// ReceiveCopyReport opens or closes the hold for the report at key, if system has the entry's original
-// in the record sh. A report is untrusted, so only its presence counts.
+// ReceiveCopyReport opens a hold if the register at key reports that a copy keeps withdrawn content, and this system has the
+// entry's original. Otherwise it closes that hold. A report is untrusted, so only its presence counts, and not its value.
 func ReceiveCopyReport(p *Planner, key crdt.Key) {
 	r := p.Desired(key)
 	content := p.Desired(key.Sibling(pact.FieldEntry))
 	link, linked := p.Links.Of(key.Record)
 	report, unreadable := p.Open(&r.Op)
-	if unreadable != nil || report.IsNull() || p.Pact.CheckFeedOp(&r.Op) != "" || !p.IsOwnAuthor(content.Op.Author) || linked && !link.CreatedHere {
+	isReported := unreadable == nil && !report.IsNull() && p.Pact.CheckFeedOp(&r.Op) == ""
+	isCopyHere := linked && !link.CreatedHere
+	if !isReported || !p.IsOwnAuthor(content.Op.Author) || isCopyHere {
 		p.CloseHold(key.Record, key.Field)
 		return
 	}
-	link.Collection = cmp.Or(link.Collection, "entry") // the link was lost with a store
+	link.Collection = cmp.Or(link.Collection, "entry") // the collection is unknown if the link was lost with a store
 	val, _ := p.Readable(&content)
 	site, remote, _ := key.Field.HeldOf()
 	p.OpenHold(model.Hold{
@@ -198,7 +213,7 @@ func ReceiveCopyReport(p *Planner, key crdt.Key) {
 	})
 }
 
-// collectionField returns the field of p that has the entry at key, or "".
+// collectionField returns the pact's field for the collection that has the entry at key, or "".
 func collectionField(view *pact.Pact, key crdt.Key) crdt.Field {
 	for i := range view.Fields {
 		if name := view.Fields[i].Name; view.EntriesType(name) == key.Type {

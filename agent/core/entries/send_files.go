@@ -10,19 +10,24 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A comment and its files are emitted in one step, the files first, so the comment waits until they are hashed. Each
-// of these files names its comment, and the receiver writes them together.
+// This file decides when a newly attached file is shared, and with which comment.
 //
-// A loose file (connectors.Entry.Loose) may belong to an internal comment that the agent cannot see. Only maySendLoose
-// decides whether it is sent. model.FileWait gives its uploader the time to finish a comment.
+// A comment and its files are emitted in one step, the files first. The comment therefore waits until the agent has read and
+// hashed the files. Each file names its comment, so that the receiver can write them together.
+//
+// A file is loose (connectors.Entry.Loose) if the connector cannot tell which comment it belongs to. It may then belong to an
+// internal comment that the agent cannot see. Only maySendLoose decides whether a loose file is sent. Before that, the file waits
+// for up to model.FileWait, which gives its uploader the time to finish a comment.
 
-// UnreadableBytes is the size in the stored description of a local file whose download has failed. No comment waits for it.
+// UnreadableBytes is stored as the size of a local file that the agent has failed to download. No comment waits for such a file.
 const UnreadableBytes = -1
 
-// sameRequest is the longest time between the creation of a record and that of the files in the same form.
+// sameRequest is how soon after the creation of a record a file must be attached to count as submitted together with the record.
 const sameRequest = 2 * time.Second
 
-// isLoose reports whether an unlinked file is subject to the rules for loose files.
+// isLoose reports whether an unlinked file is subject to the rules for loose files. The rules do not apply to a file whose
+// comment the agent has seen earlier, a copy that is passed on from another sync, the agent's own trial file, or a file that the
+// record's creator submitted together with the record.
 func isLoose(p *Planner, file *connectors.Entry) bool {
 	if !file.Loose || fileSum(p, file.Key).Comment != "" {
 		return false
@@ -33,12 +38,14 @@ func isLoose(p *Planner, file *connectors.Entry) bool {
 	return !isPassedOn && !isTrial && !cameWithRecord
 }
 
+// isSamePerson compares two actors by their IDs or, if neither has an ID, by their personal details.
 func isSamePerson(a, b connectors.Actor) bool {
 	return a.ID == b.ID && (a.ID != "" || a.Name != "" && a.Person == b.Person)
 }
 
-// maySendLoose reports whether the binding sends all files, or the record's requester has attached this one. The requester
-// must be a customer, because a member of staff may have meant the file for a comment that the agent cannot see.
+// maySendLoose reports whether a loose file may be sent: the binding sends all files, or the record's requester has attached the
+// file. The requester must be a customer, because a member of staff may have meant the file for a comment that the agent cannot
+// see.
 func maySendLoose(p *Planner, rule model.CollectionRule, file *connectors.Entry) bool {
 	if r, ok := rule.(model.FileRule); ok && r.SendsLoose() {
 		return true
@@ -46,8 +53,8 @@ func maySendLoose(p *Planner, rule model.CollectionRule, file *connectors.Entry)
 	return p.Rec.Requester.Customer && isSamePerson(file.Author, p.Rec.Requester)
 }
 
-// commentOf returns the comment with which an unlinked file is sent, or nil. For a loose file, that is the first shared
-// comment that its uploader has written during the wait.
+// commentOf returns the comment with which an unlinked file is sent, or nil. The comment must be a comment that the binding
+// sends. For a loose file, it is the first such comment that the uploader has written within model.FileWait after the upload.
 func commentOf(p *Planner, file *connectors.Entry) *connectors.Entry {
 	comments, rule := p.Rec.Comments(), RuleOf(p.Sys.Binding, connectors.Comments)
 	if rule == nil || file.Comment == "" && !isLoose(p, file) {
@@ -71,17 +78,21 @@ func commentOf(p *Planner, file *connectors.Entry) *connectors.Entry {
 type looseState uint8
 
 const (
-	looseLeaves looseState = iota // also any entry that is not a loose file
+	// looseLeaves means that the entry may be sent. This is also the state of every entry that is not a loose file.
+	looseLeaves looseState = iota
+	// looseWaits means that the file waits for a comment of its uploader.
 	looseWaits
+	// looseStays means that the file is not sent.
 	looseStays
 )
 
+// looseStateOf applies the rules for loose files to the unlinked entry c.
 func looseStateOf(p *Planner, l *collectionCtx, c *connectors.Entry) looseState {
 	if !isLoose(p, c) {
 		return looseLeaves
 	}
 	switch _, emitted := loadEntry(p, l.rule, childIDOf(p, l, c)); {
-	case emitted: // a lost store has sent it
+	case emitted: // the agent has sent the file already, before its store was lost
 		return looseLeaves
 	case endOfFileWait(p, c) > p.Now && commentOf(p, c) == nil:
 		return looseWaits
@@ -91,11 +102,13 @@ func looseStateOf(p *Planner, l *collectionCtx, c *connectors.Entry) looseState 
 	return looseStays
 }
 
+// endOfFileWait returns the time, on the agent's clock, until which a loose file waits for a comment of its uploader.
 func endOfFileWait(p *Planner, file *connectors.Entry) int64 {
 	return agentMillis(p, file.At) + model.FileWait.Milliseconds()
 }
 
-// keepLooseFile lets a loose file wait or holds it, and reports whether it did either. The hold alerts unless the uploader gets a note.
+// keepLooseFile has a loose file wait, or holds it, and reports whether it did either. The hold alerts unless the uploader gets a
+// note in the ticket.
 func keepLooseFile(p *Planner, l *collectionCtx, c *connectors.Entry) (kept bool) {
 	switch looseStateOf(p, l, c) {
 	case looseWaits:
@@ -114,11 +127,11 @@ func keepLooseFile(p *Planner, l *collectionCtx, c *connectors.Entry) (kept bool
 type newFiles struct {
 	attachments *collectionCtx
 	byComment   map[string][]int // indexes in attachments.observed, by the local key of the comment
-	// waiting has the local keys of the comments that wait for a hash, or follow a new comment that does.
+	// waiting has the local keys of the comments that wait for the hash of a file, or that follow a new comment which is waiting.
 	waiting map[string]bool
 }
 
-// loadNewFiles returns nil if no unlinked file has a comment.
+// loadNewFiles groups the record's unlinked files by their comments. It returns nil if no unlinked file has a comment.
 func loadNewFiles(p *Planner, in *plan.Intent) *newFiles {
 	rule := RuleOf(p.Sys.Binding, connectors.Attachments)
 	if rule == nil || len(p.Rec.Attachments()) == 0 {
@@ -141,8 +154,9 @@ func loadNewFiles(p *Planner, in *plan.Intent) *newFiles {
 	return files
 }
 
-// emitFilesOf emits the new files of the comment c, whose child record is given. It reports whether the comment must wait
-// instead, because one of them is still being hashed. l is the collection of c.
+// emitFilesOf emits the new files of the local comment c. comment is the ID of its shared entry, and l is its collection. wait is
+// true if the comment cannot be emitted yet: one of its files is still being hashed, an earlier comment is waiting, or the step's
+// budget has run out.
 func emitFilesOf(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, comment crdt.RecordID) (wait bool) {
 	if l.files == nil || l.collection != connectors.Comments {
 		return false
@@ -181,8 +195,8 @@ func isBeingHashed(p *Planner, file *connectors.Entry) bool {
 	return !p.Preview && !p.DryRun && isTransferring(p, model.ReadFileItem(p.Shadow.Key, file.Key)) && fileSum(p, file.Key).Bytes != UnreadableBytes
 }
 
-// sentCommentOf returns the child record of the comment of a new entry, or zero unless that is a file whose comment was sent.
-// wait means that the comment has yet to be sent together with the file.
+// sentCommentOf returns the ID of the shared comment that a new file belongs to. The ID is zero if the entry is not a file, or if
+// it has no comment that was sent. wait is true if the file must wait, to be sent together with its comment.
 func sentCommentOf(p *Planner, l *collectionCtx, file *connectors.Entry) (comment crdt.RecordID, wait bool) {
 	if l.files == nil || l.collection != connectors.Attachments {
 		return comment, false

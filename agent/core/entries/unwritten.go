@@ -7,8 +7,9 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// Unwritten returns the content registers of the received entries that a linked record should have, and has not
-// been given in their current version. It needs only the shadow, and writes nothing.
+// Unwritten returns the received comments, worklogs and files that a linked record should have, but whose current version the
+// agent has not written yet. Each key names the content register of one entry. The function needs no read of the record, and
+// changes nothing.
 func Unwritten(p *Planner) (keys []crdt.Key) {
 	for _, rule := range p.Sys.Binding.Collections() {
 		if !capabilitiesOf(p, rule.Collection()).Add || !mayWriteEntries(p, rule) || plan.IsClosed(p.Planner) {
@@ -24,6 +25,7 @@ func Unwritten(p *Planner) (keys []crdt.Key) {
 	return keys
 }
 
+// isUnwritten reports whether the shared entry e still needs a copy in the system, or has a copy with outdated content.
 func isUnwritten(p *Planner, rule model.CollectionRule, e *entry) bool {
 	if e.deleted {
 		return false

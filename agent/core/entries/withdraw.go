@@ -15,21 +15,26 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// A withdrawal is two ops. The first replaces the entry's content with a blank one, so that no current
-// register has the text. The second deletes the entry. Its author and time stay, because a store that
-// was lost recognizes a copy by its byline.
+// This file withdraws a shared comment, worklog or file when a user deletes its original, makes it internal, or when the binding
+// no longer sends it. The other systems then remove their copies. It starts at emitWithdrawal. The file also decides which
+// entries are not sent because of their origin or their comment; see collectionCtx.sends.
+//
+// A withdrawal is two ops. The first op replaces the entry's content with blank content, so that no current register has the
+// text. The second op deletes the entry. The entry's author and time stay, because an agent that has lost its store recognizes a
+// copy by the line that names them.
 
 // digestWithdrawn is the SharedDigest of an original that is no longer sent, and of a copy that was
 // overwritten with wording.Withdrawn. It equals no real digest.
 const digestWithdrawn = "withdrawn"
 
-// The names of blank attachments.
+// A withdrawn attachment gets one of these names in place of its own.
 const (
 	nameWithdrawn   = "withdrawn"
 	nameWithComment = "withdrawn with its comment"
 )
 
-// cause is the evidence for a withdrawal. Those from causeMissing on may also be a fault of the system.
+// cause is the evidence for a withdrawal. The order of the values matters: causeMissing and the causes after it may also result
+// from a fault of the system.
 type cause uint8
 
 const (
@@ -40,6 +45,7 @@ const (
 	causeAllMissing               // two reads lack all of many entries
 )
 
+// mayWithdraw reports whether the pact lets site withdraw its entries in the collection field.
 func mayWithdraw(view *pact.Pact, field *pact.Field, site crdt.Site) bool {
 	return field.Withdraw || view.MayDelete(site)
 }
@@ -50,7 +56,7 @@ func (e *entry) isBlank() bool {
 		!slices.ContainsFunc(e.content["sha256"].AsBytes(), func(b byte) bool { return b != 0 })
 }
 
-// emitWithdrawal withdraws an original entry. done is false if that is held.
+// emitWithdrawal withdraws the shared entry e, whose original is in this system. done is false if the withdrawal is held.
 func emitWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) (done bool) {
 	if holdWithdrawal(p, l, e, link, why) {
 		return false
@@ -71,14 +77,16 @@ func emitWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLi
 	if !emitEntryRegister(p, &life, deleted.Value(), when) {
 		return false
 	}
-	if link.Gone && link.Collection == connectors.Comments && len(p.Rec.Attachments()) > 0 { // its files follow
+	// The record is read again, so that the files of a deleted comment are withdrawn too.
+	if link.Gone && link.Collection == connectors.Comments && len(p.Rec.Attachments()) > 0 {
 		p.Requeue()
 	}
 	p.Do(plan.WakeOtherSystems)
 	return true
 }
 
-// formerOriginals returns shadow.Former.Originals for the comments of an adopted record.
+// formerOriginals returns the comments that an earlier sync has sent from this record, as a map from the local key to the time in
+// the shared entry. It returns nil for other collections, and unless the record has got its link back from that sync.
 func formerOriginals(p *Planner, l *collectionCtx) map[string]int64 {
 	if l.collection != connectors.Comments || p.Former.Record != p.Shadow.ID {
 		return nil
@@ -86,8 +94,9 @@ func formerOriginals(p *Planner, l *collectionCtx) map[string]int64 {
 	return p.Former.Originals
 }
 
-// withdrawFormerOriginals shares a withdrawn entry for each comment that an earlier sync has sent, and that was deleted or hidden since.
-// The other systems match it with their copies by its time; see isOutdatedFormerCopy.
+// withdrawFormerOriginals handles the comments that an earlier sync has sent, and that a user has deleted or hidden since. It
+// shares a blank entry for each such comment. The other systems match the blank entry with their copy by its time, and remove the
+// copy; see isOutdatedFormerCopy.
 func withdrawFormerOriginals(p *Planner, l *collectionCtx) {
 	originals := formerOriginals(p, l)
 	isComplete := capabilitiesOf(p, connectors.Comments).Complete && !slices.Contains(p.Rec.Partial, connectors.Comments)
@@ -127,9 +136,11 @@ func withdrawFormerOriginals(p *Planner, l *collectionCtx) {
 	}
 }
 
-// holdWithdrawal holds a withdrawal that the pact or a brake stops, and reports whether it did. The
-// withdrawals of one read count once unless many entries are missing, because a user often removes several
-// together. A redaction does not count, because no outage or wrong binding looks like one.
+// holdWithdrawal holds a withdrawal that the pact or a brake stops, and reports whether it did.
+//
+// All withdrawals that one read finds in a collection count as one toward the brake, because a user often removes several entries
+// together. If many entries are missing, each entry counts. A redaction does not count, because neither an outage nor a wrong
+// binding can look like a redaction.
 func holdWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) bool {
 	field, ok := p.Pact.Field(l.field)
 	if !ok || !field.MayWrite(p.Config.Site) || !mayWithdraw(p.Pact, field, p.Config.Site) {
@@ -171,21 +182,24 @@ type withholding struct {
 	problem  *model.Problem // the comment is held
 }
 
-// foreignEntries returns the value of collectionCtx.foreign. An entry with a correlation key was written by an agent,
-// even if its sync has been removed since.
+// foreignEntries returns the local keys of the entries that the agent wrote for another sync, and that this sync must not pass
+// on. That includes an unlinked entry of the agent's account with a correlation key, because its sync may have been removed
+// since.
 func foreignEntries(p *Planner, l *collectionCtx) map[string]bool {
 	copies := p.Copies[l.collection]
 	foreign := map[string]bool{}
 	for i := range l.observed {
 		c := &l.observed[i]
-		if passes, known := copies[c.Key]; !passes && (known || c.Author.Self && c.Correlation != "" && l.isUnlinked(c)) {
+		isUnlinkedCopy := c.Author.Self && c.Correlation != "" && l.isUnlinked(c)
+		if passes, known := copies[c.Key]; !passes && (known || isUnlinkedCopy) {
 			foreign[c.Key] = true
 		}
 	}
 	return foreign
 }
 
-// sends is CollectionRule.Sends, and also considers an entry's origin and a file's comment.
+// sends reports whether the local entry c is to be shared, or returns the problem for which c is held. Beyond the binding's rule,
+// it considers whether c came from another sync, and whether the comment of a file is sent.
 func (l *collectionCtx) sends(c *connectors.Entry) (bool, *model.Problem) {
 	w := l.withheld[c.Key]
 	if w.excluded || l.foreign[c.Key] {
@@ -197,13 +211,14 @@ func (l *collectionCtx) sends(c *connectors.Entry) (bool, *model.Problem) {
 	return w.problem == nil, w.problem
 }
 
-// excludes is CollectionRule.Excludes, and considers what sends does.
+// excludes reports whether the local entry c must not have copies, so that it is withdrawn if it was shared. Beyond the binding's
+// rule, it considers whether c came from another sync, and whether the comment of a file is excluded.
 func (l *collectionCtx) excludes(c *connectors.Entry) bool {
 	return l.withheld[c.Key].excluded || l.foreign[c.Key] || l.rule.Excludes(*c)
 }
 
-// trackFileComments stores the comment of each file, because some systems keep a file when its comment
-// is deleted. It returns the value of collectionCtx.withheld.
+// trackFileComments stores which comment each file belongs to, because some systems keep a file when its comment is deleted. It
+// returns, by the local key of each file that has a comment, whether that comment keeps the file from being sent.
 func trackFileComments(p *Planner) map[string]withholding {
 	rule := RuleOf(p.Sys.Binding, connectors.Comments)
 	if rule == nil || len(p.Rec.Attachments()) == 0 {
@@ -221,7 +236,8 @@ func trackFileComments(p *Planner) map[string]withholding {
 		case at < 0:
 			link, shared := commentLinks[key]
 			w.excluded = !shared || link.Gone || link.SharedDigest == digestWithdrawn
-		case file.Internal && comments[at].Internal: // the rule for files decides whether internal ones are sent
+		// If both the file and its comment are internal, the rule for files decides whether the file is sent.
+		case file.Internal && comments[at].Internal:
 		default:
 			_, w.problem = rule.Sends(comments[at])
 			w.excluded = rule.Excludes(comments[at])
@@ -231,7 +247,8 @@ func trackFileComments(p *Planner) map[string]withholding {
 	return withheld
 }
 
-// rememberComment stores a file's Comment, or returns the stored one if the read has none.
+// rememberComment returns the local key of a file's comment, and stores that key. If the read names no comment, it returns the
+// key that was stored earlier, or "".
 func rememberComment(p *Planner, file *connectors.Entry) string {
 	stored := fileSum(p, file.Key)
 	if file.Comment == "" || file.Comment == stored.Comment || p.BudgetExhausted() {
@@ -243,8 +260,9 @@ func rememberComment(p *Planner, file *connectors.Entry) string {
 	return file.Comment
 }
 
-// WithdrawPaused handles the withdrawals of a paused record's entries. It sends no content, and writes
-// nothing to the record: a copy that should be removed is held.
+// WithdrawPaused handles the withdrawals of a paused record's entries. A comment that is deleted in a ticket out of scope, for
+// example, is still withdrawn. The function sends no content, and writes nothing to the record: a copy that should be removed
+// gets a hold.
 func WithdrawPaused(p *Planner) {
 	var attachments *collectionCtx
 	for _, rule := range p.Sys.Binding.Collections() {
@@ -264,8 +282,8 @@ func WithdrawPaused(p *Planner) {
 	Reconcile(p)
 }
 
-// withdrawPausedEntry withdraws an original that is hidden or has lost text. The edit itself is sent
-// when the record resumes.
+// withdrawPausedEntry withdraws an original of a paused record if it was hidden, or if an edit has cut a significant part of its
+// text. The edited text is sent when the record resumes.
 func withdrawPausedEntry(p *Planner, l *collectionCtx, c *connectors.Entry) {
 	link := l.entryLinks[c.Key]
 	if l.isUnlinked(c) || link.Duplicate || !isLocalOriginal(p, &link) {

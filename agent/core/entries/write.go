@@ -15,13 +15,21 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file writes the comments, worklogs and files of other systems to a linked record, and finds out whether those writes have
+// taken effect. [Reconcile] starts the next write. After the next read, [ConfirmWrite] links the new copy. [HoldRejectedEntry]
+// handles a write that the system has refused.
+//
+// Throughout, e is a shared entry, c is its local copy, and in is the intent of a write. A correction is a further comment with
+// the edited text, for a system that cannot edit the copy.
+
 // Reconcile writes remote entries to a record's child collections, oldest first. It
 // starts at most one write.
 func Reconcile(p *Planner) { reconcile(p) }
 
-// reconcile is Reconcile, and reports whether it has started a write, or a comment waits for its files.
+// reconcile is [Reconcile] with a result. busy is true if it has started a write, or if a comment waits for its files.
 func reconcile(p *Planner) (busy bool) {
-	if p.BudgetExhausted() { // entries that capture has not reached would look missing
+	// Capture may have stopped early, and the entries that it has not reached would look missing.
+	if p.BudgetExhausted() {
 		p.Requeue()
 		return false
 	}
@@ -44,8 +52,9 @@ func reconcile(p *Planner) (busy bool) {
 	return false
 }
 
-// reconcileEntry starts the write that one entry needs, if any. copies are its superseded ones. last
-// means that no further entry may be processed in this step.
+// reconcileEntry starts the write that the shared entry e needs, if any. copies are the earlier copies of e that a correction has
+// superseded. last is true if no further entry may be processed in this step, because a write has started or e waits for its
+// files.
 func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []localCopy) (last bool) {
 	link, linked := p.Links.Of(e.child)
 	if linked && isLocalOriginal(p, &link) {
@@ -54,7 +63,7 @@ func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []lo
 	var c *connectors.Entry // the copy
 	if linked && !link.Gone {
 		if link.MissingMillis != 0 {
-			return false // a later read decides whether it is gone
+			return false // a later read decides whether the copy is gone
 		}
 		copies = append(copies, copyOf(p, link))
 		c = copies[len(copies)-1].entry
@@ -69,10 +78,11 @@ func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []lo
 		return false
 	}
 	if linked && c == nil {
-		p.CloseHoldWithCode(e.child, model.CodeFailed) // it took effect late
+		p.CloseHoldWithCode(e.child, model.CodeFailed) // the write that had seemed to fail took effect late
 		return false
 	}
-	if linked && link.SharedDigest == e.digest() { // likewise, or the author has undone a held edit
+	// The copy is up to date. A write that was held may have taken effect late, or the author may have undone a held edit.
+	if linked && link.SharedDigest == e.digest() {
 		p.CloseHold(e.child, "")
 		return false
 	}
@@ -90,18 +100,22 @@ func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []lo
 	return copyEntry(p, rule, e, connectors.WriteAddEntry, input)
 }
 
+// mayWriteEntries reports whether the binding receives the collection, and the record is not paused.
 func mayWriteEntries(p *Planner, rule model.CollectionRule) bool {
 	return rule.Receives() && !p.Shadow.State().IsPaused()
 }
 
-// needsCopy reports whether an entry without a link is to be copied: it is after the cutoff, its author still shares it, and the
-// record is not closed for good. A file that was attached to a deleted record of this system has gone with it.
+// needsCopy reports whether a shared entry without a link is to be copied to the system. It is not copied if the system has
+// closed the record for good, if another tool had synced the entry already, or if its author no longer shares it. In a pact
+// without a natural key, a file that came from this very system is not copied either: it was attached to a deleted record, and
+// has gone with that record.
 func needsCopy(p *Planner, rule model.CollectionRule, e *entry) bool {
 	isGone := rule.Collection() == connectors.Attachments && e.site == p.Config.Site && e.system == p.System && len(p.Pact.Key) == 0
 	return !isGone && !plan.IsClosed(p.Planner) && !beforeCutoff(p, p.Shadow.ID, e.child, e.atMillis) && p.SharingEnd(p.ChildKey(rule.Field(), e.child, ""), "") == nil
 }
 
-// updateCopy makes the copy c show e, or adds a correction if c cannot be edited. last is as for reconcileEntry.
+// updateCopy brings the copy c up to date with e. If the copy cannot be edited, a comment gets a correction, and any other entry
+// is deleted and then added again. last is true if no further entry may be processed in this step.
 func updateCopy(p *Planner, rule model.CollectionRule, e *entry, c localCopy) (last bool) {
 	if _, held := p.Hold(e.child, rule.Field()); held {
 		return false // never overwrite a copy that a user changed
@@ -119,15 +133,18 @@ func updateCopy(p *Planner, rule model.CollectionRule, e *entry, c localCopy) (l
 	case rule.Collection() == connectors.Comments:
 		e = e.asCorrection()
 		kind, input = connectors.WriteAddEntry, entryInputOf(rule, e)
-		input.At = time.UnixMilli(p.Now).UTC() // so that it is no part of a backfill
-	case capabilitiesOf(p, rule.Collection()).Delete: // a second worklog would count its time twice
-		kind, input.Body = connectors.WriteDeleteEntry, "" // it is then added again
+		// The correction gets the current time, so that it is not written as old content of a backfill.
+		input.At = time.UnixMilli(p.Now).UTC()
+	// A worklog gets no correction, because its time would then count twice.
+	case capabilitiesOf(p, rule.Collection()).Delete:
+		kind, input.Body = connectors.WriteDeleteEntry, "" // a later step adds the entry again
 	}
 	input.Internal = input.Internal || c.entry.Internal // a copy that a user made internal stays internal
 	return copyEntry(p, rule, e, kind, input)
 }
 
-// copyEntry starts a write of a copy of e, unless it is held or must wait. last is as for reconcileEntry.
+// copyEntry starts a write of the copy of e, unless the write is held or must wait. last is true if no further entry may be
+// processed in this step.
 func copyEntry(p *Planner, rule model.CollectionRule, e *entry, kind connectors.WriteKind, input connectors.EntryInput) (last bool) {
 	w := connectors.Write{Kind: kind, Key: p.Rec.Key, Collection: rule.Collection(), Entry: input}
 	if kind == connectors.WriteAddEntry {
@@ -162,7 +179,8 @@ func startEntryWrite(p *Planner, e *entry, w connectors.Write, files ...*entry) 
 	if e.deleted {
 		in.ContentDigest = digestWithdrawn
 	}
-	if w.Kind == connectors.WriteAddEntry && e.overflow != "" { // not in the intent, which is stored
+	// The content of the file for an over-long text goes only into the write, and not into the intent, which is stored.
+	if w.Kind == connectors.WriteAddEntry && e.overflow != "" {
 		w.Entry.Content = strings.NewReader(e.overflow)
 	}
 	addFiles(p, in, &w, files)
@@ -198,7 +216,8 @@ func isDeniedUpdate(h *model.Hold) bool {
 	return h.Code == rejectedPrefix+string(connectors.ClassDenied) && h.Quiet && h.Refusal.AlertMillis == 0
 }
 
-// linkOfWrite returns the link of the entry that the write in concerns.
+// linkOfWrite returns the link of the copy that the write in changes. That is the entry's current link, unless the write names a
+// superseded copy.
 func linkOfWrite(p *Planner, in *plan.Intent) (link shadow.EntryLink, linked bool) {
 	link, linked = p.Links.Of(in.Child)
 	if in.Entry.Key == "" || in.Entry.Key == link.Key {
@@ -218,9 +237,9 @@ func LastEntryKey(observed []connectors.Entry) string {
 	return observed[len(observed)-1].Key
 }
 
-// mayBeAddedBy reports whether a write may have added c. Either c has its correlation key, or c is
-// by the agent's account, follows the entries that existed before the write, and has equal,
-// enclosing or truncated content.
+// mayBeAddedBy reports whether the write in may have added the local entry c. That is true if c has the write's correlation key.
+// Otherwise c must be by the agent's account, must follow the entries that existed before the write, and must have the written
+// content. The system may have added a header or a footer to that content, or truncated it.
 func mayBeAddedBy(p *Planner, in *plan.Intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == p.Correlation(p.Pact, in.Child) {
 		return true
@@ -229,8 +248,8 @@ func mayBeAddedBy(p *Planner, in *plan.Intent, c *connectors.Entry) bool {
 		(entryMatches(p, in.Collection, c, &in.Entry) || enclosesEntry(in.Collection, c, &in.Entry) || isTruncatedCopy(in.Collection, c, &in.Entry))
 }
 
-// isAfterMark reports whether the entry key follows the entry mark. If mark is gone, every entry
-// does.
+// isAfterMark reports whether the entry with the local key key comes after the entry with the local key mark in observed. If the
+// entry mark is gone, the result is true for every observed entry.
 func isAfterMark(observed []connectors.Entry, mark, key string) bool {
 	return model.IndexOfEntry(observed, key) > model.IndexOfEntry(observed, mark)
 }
@@ -254,7 +273,7 @@ func ConfirmWrite(p *Planner, in *plan.Intent) (written bool) {
 		link.ObservedDigest, link.SharedDigest = localDigest(in.Collection, &observed[at]), in.ContentDigest
 		setEntryLink(p, &link)
 	default:
-		p.Abandon(in) // it had no effect, and is safe to repeat
+		p.Abandon(in) // the write had no effect, and is safe to repeat
 		return false
 	}
 	finishEntryWrite(p, in)
@@ -268,7 +287,8 @@ func finishEntryWrite(p *Planner, in *plan.Intent) {
 	p.CloseWrite(in)
 }
 
-// markWritten reports that the entry of a write has arrived, and drops what was kept for that write.
+// markWritten notifies the driver that the entry of a write has arrived. It closes the entry's hold, and drops its approval and
+// its fetched content.
 func markWritten(p *Planner, in *plan.Intent) {
 	p.Notify(effect.Notice{Kind: effect.NoticeEntryWritten, Record: in.Child, Parent: in.Record})
 	p.CloseHold(in.Child, "")
@@ -279,8 +299,9 @@ func markWritten(p *Planner, in *plan.Intent) {
 	}
 }
 
-// findAddedEntries returns the local key of the entry that each of adds has added, or "" for one that the read lacks.
-// adds are the parts of one write that concern the same collection. tookEffect means that this write is known to have happened.
+// findAddedEntries returns, for each element of adds, the local key of the entry that it has added, or "" if the read lacks that
+// entry. adds are the parts of one write that concern the same collection, such as the files of a comment. tookEffect is true if
+// the write is known to have happened.
 func findAddedEntries(p *Planner, adds []*plan.Intent, tookEffect bool) (keys []string) {
 	if len(adds) == 0 {
 		return nil
@@ -302,14 +323,16 @@ func findAddedEntries(p *Planner, adds []*plan.Intent, tookEffect bool) (keys []
 		}
 	}
 	if tookEffect && len(unrecognized) == len(lists.Filter(keys, func(key string) bool { return key == "" })) {
-		for _, key := range unrecognized { // the system rewrote them beyond recognition
+		// As many entries have appeared as are missing, so the system has rewritten them beyond recognition.
+		for _, key := range unrecognized {
 			keys[slices.Index(keys, "")] = key
 		}
 	}
 	return keys
 }
 
-// confirmEntryAdd looks for the entry that a write should have added, and for the files of a comment.
+// confirmEntryAdd looks for the entry that the write in should have added, and for the files of a comment, and links them.
+// written is false if the write has failed, or if the agent must wait longer for an entry to show.
 func confirmEntryAdd(p *Planner, in *plan.Intent) (written bool) {
 	key := findAddedEntries(p, []*plan.Intent{in}, in.State == plan.IntentDone)[0]
 	var files []*plan.Intent
@@ -335,7 +358,7 @@ func confirmEntryAdd(p *Planner, in *plan.Intent) (written bool) {
 	}
 	linkAddedEntry(p, in, key) // a successful write is not repeated, even if the system never returned the entry
 	for i, file := range files {
-		// A file that the system has dropped follows alone.
+		// A file that the system has dropped from the write stays unlinked, and is later written by itself.
 		if fileKeys[i] != "" || in.State == plan.IntentDone && slices.Contains(p.Rec.Partial, connectors.Attachments) {
 			linkAddedEntry(p, file, fileKeys[i])
 			markWritten(p, file)
@@ -361,7 +384,7 @@ func linkAddedEntry(p *Planner, in *plan.Intent, key string) {
 	setEntryLink(p, &link)
 }
 
-// holdIfPublished alerts the operator if in has added an internal entry, and the system shows it as the public entry c.
+// holdIfPublished alerts the operator if the write in has added an internal entry, but the system shows it as the public entry c.
 // The hold closes when a user makes c internal.
 func holdIfPublished(p *Planner, in *plan.Intent, c *connectors.Entry) {
 	rule := RuleOf(p.Sys.Binding, in.Collection)
@@ -372,16 +395,17 @@ func holdIfPublished(p *Planner, in *plan.Intent, c *connectors.Entry) {
 		"make it internal, and check the system's rules and the permissions of Entente's account", false)
 }
 
-// keepsFailing reports whether the entry of an ambiguous add may be the cause: the system reported an
-// internal error, or an earlier attempt had no effect either.
+// keepsFailing reports whether the entry itself may be the reason why the write in had no clear result. The signs are that the
+// system reported an internal error, or that an earlier attempt had no effect either. An attempt that bounced, because the whole
+// system was down, does not count.
 func keepsFailing(p *Planner, in *plan.Intent) bool {
 	return in.Reply == plan.ReplyFailed || in.Reply != plan.ReplyBounced && slices.ContainsFunc(p.Unconfirmed(), func(earlier *plan.Intent) bool {
 		return earlier.Child == in.Child && earlier.Reply != plan.ReplyBounced
 	})
 }
 
-// holdFailedAdd lets the record's fields and files go ahead of an entry that keeps failing. The entry is held,
-// and is not sent again before its deadline.
+// holdFailedAdd holds an entry whose write keeps failing, so that the record's fields and files can go ahead. The entry is not
+// sent again before the deadline until which the failed write may still take effect.
 func holdFailedAdd(p *Planner, in *plan.Intent) {
 	if at := in.SinceMillis + model.MinAmbiguousWait.Milliseconds(); p.Now < at {
 		p.WaitUntil(at, "an entry that was sent is not visible yet")
@@ -409,26 +433,33 @@ func HoldRejectedEntry(p *Planner, in *plan.Intent, fault *model.Fault) {
 	h := model.Hold{Record: in.Child, Key: in.Key, Code: rejectedPrefix + string(fault.Class), Message: fault.Message, Version: in.EntryVersion}
 	cause := model.RefusalCause{Parent: in.Record, Subject: string(in.Collection), Denied: fault.Class == connectors.ClassDenied}
 	switch same := held && old.Version == h.Version; {
-	case same && old.Code == model.CodeEntryNotRemoved: // a retry
+	// The retry of a removal was refused again, so its hold stays as it is.
+	case same && old.Code == model.CodeEntryNotRemoved:
 		h, cause.Urgent = old, true
-	case same && in.Kind != connectors.WriteAddEntry && !old.Refusal.Due && strings.HasPrefix(old.Code, rejectedPrefix): // only removeWithdrawn tries a second write
+	// Only removeWithdrawn tries a second write right after a refusal, so both ways to remove withdrawn content have failed.
+	case same && in.Kind != connectors.WriteAddEntry && !old.Refusal.Due && strings.HasPrefix(old.Code, rejectedPrefix):
 		h.Code, h.Message = model.CodeEntryNotRemoved, notRemovedMessage([]localCopy{{link: link}}, model.Millis(in.Entry.At), refusedReason+fault.Message)
 		cause.Urgent = true
 	default:
-		// The read decides what follows a removal, and adds a correction to a comment that the account may not edit.
+		// The hold is quiet if the next read has another way to try: it decides what follows a refused removal, and it adds a
+		// correction to a comment that the account may not edit.
 		isComment := in.Collection == connectors.Comments
-		h.Quiet = in.Kind == connectors.WriteDeleteEntry && (isComment || in.ContentDigest == digestWithdrawn) ||
-			in.Kind == connectors.WriteUpdateEntry && isComment && cause.Denied
-		// A follower that refuses a comment needs no operator: help desks close tickets for good long before a bug is quiet.
+		isRemoval := in.Kind == connectors.WriteDeleteEntry && (isComment || in.ContentDigest == digestWithdrawn)
+		isDeniedEdit := in.Kind == connectors.WriteUpdateEntry && isComment && cause.Denied
+		h.Quiet = isRemoval || isDeniedEdit
+		// A follower is a ticket that only receives the status and the comments of a bug. If it refuses a comment, no operator is
+		// needed, because help desks close tickets for good long before the comments on a bug end.
 		h.Quiet = h.Quiet || p.Shadow.IsFollower() && fault.Class == connectors.ClassInvalid
 	}
 	p.Refuse(h, cause)
 }
 
-// WriteEntriesFirst starts the write of a pending comment or file ahead of a pending enum, and
-// reports whether it did, or a comment waits for its files. The enum is often a status: an entry may reopen the ticket, or a closed
-// ticket may refuse it. After a failed write, fields go first again, so that one bad entry does not
-// block them. reverting means that a field is to be set back, which counts as a pending enum.
+// WriteEntriesFirst starts the write of a pending comment or file ahead of a pending change of an enum field. The enum is often a
+// status. If the ticket were closed first, it might refuse the comment, or the comment might reopen it. After a failed write, the
+// fields go first again, so that one bad entry does not block them.
+//
+// reverting is true if a field is to be set back, which counts as a pending enum. opened is true if a write has started, or if a
+// comment waits for its files.
 func WriteEntriesFirst(p *Planner, reverting bool) (opened bool) {
 	if p.Attempts > 0 || p.LastWriteFailed || len(p.Sys.Binding.Collections()) == 0 {
 		return false

@@ -9,10 +9,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// A new comment and its files are one write if the system allows that. A file that cannot be part of that write goes
-// first, so that the comment can show it. A file that is held, or cannot be fetched, follows by itself.
+// This file writes a received comment together with its files, such as a reply with a screenshot. It starts at gatherFiles.
+//
+// The comment and its files are one write if the system allows that. A file that cannot be part of that write goes first, so that
+// the comment can show it. A file that is held, or that cannot be fetched, is written by itself later.
 
-// isCommentOf reports whether file was sent with comment. No site can add a file to the comment of another.
+// isCommentOf reports whether file was sent with comment. Both must come from the same site, so that no site can add a file to
+// another site's comment.
 func isCommentOf(p *Planner, comment, file *entry) bool {
 	return !file.comment.IsZero() && p.AliasOf(file.comment) == comment.child && file.site == comment.site
 }
@@ -26,12 +29,14 @@ func hasInternalComment(p *Planner, e *entry) bool {
 	return slices.ContainsFunc(loadEntries(p, rule), func(comment entry) bool { return isCommentOf(p, &comment, e) && comment.internal() })
 }
 
-// unwrittenFiles returns the files that the system lacks, and that were sent with a comment or that the comment shows.
+// unwrittenFiles returns the files of a comment that the system still lacks. A file belongs to the comment if it was sent with
+// the comment, or if it was sent without any comment and this comment shows it as an image.
 func unwrittenFiles(p *Planner, rule model.CollectionRule, comment *entry) (files []*entry) {
 	names := imageNames(RuleOf(p.Sys.Binding, connectors.Comments), comment)
 	for _, file := range loadEntries(p, rule) {
 		isShown := file.comment.IsZero() && slices.Contains(names, file.text("name"))
-		if !isShown && !isCommentOf(p, comment, &file) || file.deleted || isOverflow(file.child) {
+		belongsToComment := isShown || isCommentOf(p, comment, &file)
+		if !belongsToComment || file.deleted || isOverflow(file.child) {
 			continue
 		}
 		if _, linked := p.Links.Of(file.child); !linked && needsCopy(p, rule, &file) {
@@ -41,8 +46,8 @@ func unwrittenFiles(p *Planner, rule model.CollectionRule, comment *entry) (file
 	return files
 }
 
-// gatherFiles returns the files that w, which adds the entry e, is to include. wait means that w cannot start yet,
-// because a file is being fetched or is written first.
+// gatherFiles returns the files to include in the write w, which adds the entry e. It queues their fetches, and starts the write
+// of a file that must go first. wait is true if w cannot start yet, because a file is being fetched or is written first.
 func gatherFiles(p *Planner, e *entry, w *connectors.Write) (files []*entry, wait bool) {
 	rule := RuleOf(p.Sys.Binding, connectors.Attachments)
 	if w.Collection != connectors.Comments || rule == nil || !rule.Receives() || !capabilitiesOf(p, connectors.Attachments).Add {
@@ -57,9 +62,11 @@ func gatherFiles(p *Planner, e *entry, w *connectors.Write) (files []*entry, wai
 			if ensureFileFetched(p, rule, file) {
 				files = append(files, file)
 			}
-		case p.Attempts > 0 || p.LastWriteFailed: // the file may be what has failed
+		// The last write has failed, and this file may have been the cause, so the comment does not wait for it.
+		case p.Attempts > 0 || p.LastWriteFailed:
 			continue
-		case wait: // files keep their order
+		// An earlier file is still being fetched. Files keep their order, so this file is only fetched for now.
+		case wait:
 			ensureFileFetched(p, rule, file)
 		case reconcileEntry(p, rule, file, nil):
 			return nil, true
@@ -70,7 +77,7 @@ func gatherFiles(p *Planner, e *entry, w *connectors.Write) (files []*entry, wai
 	return files, wait
 }
 
-// mayInclude reports whether w, the write of a comment, can take a file in addition to those included.
+// mayInclude reports whether w, the write of a comment, can take a file in addition to the files in included.
 func mayInclude(p *Planner, w *connectors.Write, included []*entry, file *entry) bool {
 	if len(included) >= capabilitiesOf(p, connectors.Comments).Files {
 		return false
@@ -81,7 +88,7 @@ func mayInclude(p *Planner, w *connectors.Write, included []*entry, file *entry)
 	if h, held := p.Hold(file.child, ""); held && (h.Code != model.CodeFileUnavailable || p.IsSkipped(&h)) {
 		return false
 	}
-	return !lists.ContainsBy(included, (*entry).name, file.name()) // the body refers to a file by its name
+	return !lists.ContainsBy(included, (*entry).name, file.name()) // the text refers to a file by its name, so names must differ
 }
 
 func (e *entry) name() string { return e.text("name") }
@@ -109,8 +116,8 @@ func addFiles(p *Planner, in *plan.Intent, w *connectors.Write, files []*entry) 
 	}
 }
 
-// SeparateFiles makes the comment and the files of a failed write go one by one, so that one file cannot block the rest.
-// The holds that record this block nothing.
+// SeparateFiles has the comment and the files of the failed write in written one by one, so that one file cannot block the rest.
+// It marks each file with a quiet hold, which keeps the file out of the comment's write but does not block it.
 func SeparateFiles(p *Planner, in *plan.Intent) {
 	for _, file := range in.Files {
 		delete(p.Fetched, file.Child)
@@ -122,7 +129,8 @@ func SeparateFiles(p *Planner, in *plan.Intent) {
 	}
 }
 
-// awaitLateFile reports whether e is a file that the ambiguous write of its comment may still add, and then waits for that.
+// awaitLateFile reports whether e is a file that was part of a comment's write, and that write has timed out but may still take
+// effect. In that case it queues the record for the write's deadline.
 func awaitLateFile(p *Planner, e *entry) (wait bool) {
 	for _, late := range p.Unconfirmed() {
 		if deadline := p.Deadline(late); late.Child != e.child && late.WritesEntry(e.child) && deadline > p.Now {
