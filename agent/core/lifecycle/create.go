@@ -13,6 +13,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file creates the local copy of a shared record, such as the Jira issue for a partner's new ticket. It starts at
+// [SyncRemoteRecord]. Most of it makes sure that a record is not created twice: the system may have a copy already, or an earlier
+// create may have taken effect although its answer was lost. A create with such an unknown outcome is ambiguous.
+
 // CreateInput is what the rules for a create read: a shared record that has no local record in the system.
 type CreateInput struct {
 	*plan.Planner
@@ -22,8 +26,9 @@ type CreateInput struct {
 	Shared *plan.SharedFacts
 }
 
-// SyncRemoteRecord handles the shared record p.ID, which may have no local key yet, and creates it once it is live and complete.
-// absent is a create that was just proven not to have happened, or nil.
+// SyncRemoteRecord creates the local copy of the shared record p.ID, once that record is live and complete. It does nothing if
+// the record is linked already. If a create is open, it tries to find out the outcome of that create. absent is a create that was
+// just proven not to have happened, or nil.
 func SyncRemoteRecord(p *CreateInput, absent *plan.Intent) {
 	p.Do(plan.FinishMerge)
 	switch r := p.Record(p.ID); {
@@ -35,15 +40,17 @@ func SyncRemoteRecord(p *CreateInput, absent *plan.Intent) {
 	}
 }
 
-// createIfReady creates a record that has neither a local record nor an open create, unless it is
-// merged, deleted, unshared, incomplete, partly unreadable, held, or waits for another record. See [SyncRemoteRecord] for the arguments.
+// createIfReady creates a record that has neither a local record nor an open create. Each check in it may cancel the create, hold
+// it, or have it wait. The checks ask, in this order, whether the record is still shared, whether the system wants it or has it
+// already, whether the records that it refers to exist, and whether the brake lets it pass. absent is a create that was just
+// proven not to have happened, or nil.
 func createIfReady(p *CreateInput, absent *plan.Intent) {
-	if p.IsMerged(p.ID) { // merged into another record
+	if p.IsMerged(p.ID) { // the record was merged into another shared record
 		closeWaitingHolds(p)
 		return
 	}
 	if p.LacksKeys(p.ID) {
-		return // the key's arrival enqueues the record
+		return // the record is queued again when the missing encryption key arrives
 	}
 	if hasOpenKeylessCreate(p) {
 		p.WaitBriefly("another create of a system without correlation keys is open")
@@ -57,7 +64,9 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 		cancelCreate(p)
 		return
 	}
-	if p.Pact.PrimaryKey && p.SharingEnd(life.Op.Key, "") != nil { // even this system may have given the record up for another with its key
+	// A row is not created once any system has stopped sharing it. That includes this system, which may have given the record up
+	// for another record with the same primary key.
+	if p.Pact.PrimaryKey && p.SharingEnd(life.Op.Key, "") != nil {
 		cancelCreate(p)
 		return
 	}
@@ -67,7 +76,8 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 	if p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope); p.Sys.LinkOnly {
 		return
 	}
-	if mark := p.SharingEnd(life.Op.Key, p.System); mark != nil { // lifting the mark enqueues the record
+	// The record's origin has stopped sharing it. The record is queued again when the origin lifts that mark.
+	if mark := p.SharingEnd(life.Op.Key, p.System); mark != nil {
 		p.Journal(p.ID, journal.Line{
 			Kind: journal.LeftScope, Code: "record.out_of_scope",
 			Note: "at " + string(mark.Author.Site) + ": the record is not created here until that side shares it again",
@@ -97,10 +107,12 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 	if in == nil {
 		return
 	}
-	if h, _ := p.Hold(p.ID, ""); h.Code == model.CodeLinkUncertain || h.IsRefusal() && !h.Refusal.Due { // it waits for a retry
+	// A held create waits until an operator or the backoff retries it.
+	if h, _ := p.Hold(p.ID, ""); h.Code == model.CodeLinkUncertain || h.IsRefusal() && !h.Refusal.Due {
 		return
 	}
-	if absent == nil || !absent.MayExist { // otherwise it passed the brake before the lookup
+	// A create that was only looked up, and not sent, has passed the brake before that lookup.
+	if absent == nil || !absent.MayExist {
 		if p.ApplyBrake(model.BrakeCreateIn, model.Hold{
 			Record: p.ID, Version: life.Op.ID(),
 			Message: "more records were to be created here within an hour than the limit allows",
@@ -119,7 +131,8 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 	createOrLookUp(p, in, &life)
 }
 
-// cancelCreate closes the holds of a record that is no longer shared, and was not created.
+// cancelCreate cleans up after a record that was not created and no longer needs to be, for example because it was deleted. It
+// closes the record's holds, and queues the records that wait for its primary key.
 func cancelCreate(p *CreateInput) {
 	closeWaitingHolds(p)
 	p.Do(plan.ReleaseKey)
@@ -134,11 +147,11 @@ func closeWaitingHolds(p *CreateInput) {
 	closeReferenceHolds(p.Planner)
 }
 
-// checkEarlierLink reports whether a record without a shadow must not be created: it went out of
-// scope here, an operator unlinked it, another agent uses the system's name, or its link names a
-// local record that this store cannot identify or that is linked to another record. The last two
-// cases open a hold. A link to an unused key means that the record was deleted here, and does not
-// prevent the create.
+// checkEarlierLink reports whether the link register of the shared record id, which has no shadow, forbids creating the record.
+//
+// The create is forbidden without a hold if the record went out of scope here, or if an operator unlinked it. It is forbidden
+// with a hold if another agent uses the system's name, if this store cannot read the link, or if the link's local key now belongs
+// to another shared record. A link to an unused key means that the record was deleted here, and does not prevent the create.
 func checkEarlierLink(p *plan.Planner, id crdt.RecordID, life *crdt.Register) bool {
 	if message := OtherAgent(p, id); message != "" {
 		p.OpenHold(model.Hold{Record: id, Code: model.CodeLinkOtherAgent, Version: life.Op.ID(), Message: message})
@@ -164,10 +177,10 @@ func checkEarlierLink(p *plan.Planner, id crdt.RecordID, life *crdt.Register) bo
 	return true
 }
 
-// hasOpenKeylessCreate reports whether a system without correlation keys has an open create. Such a
-// system gets one create at a time, so that an unknown record of the agent's account can be
-// attributed to it even after it was edited. An ambiguous create stops counting once a listing
-// would have included it, so that other records do not share its wait.
+// hasOpenKeylessCreate reports whether a system without correlation keys has an open create for another record. Such a system
+// gets one create at a time. An unknown record of the agent's account can then be attributed to that create, even after a user
+// has edited the record. An ambiguous create stops counting once a listing would have shown its result, so that the other records
+// need not wait for its deadline.
 func hasOpenKeylessCreate(p *CreateInput) bool {
 	return slices.ContainsFunc(p.Shared.Creates, func(in *plan.Intent) bool {
 		visible := plan.VisibleBy(p.Config, p.System, in)
@@ -205,8 +218,9 @@ func planCreate(p *CreateInput) *plan.Intent {
 	return &plan.Intent{Kind: connectors.WriteCreate, Record: p.ID, Fields: planned}
 }
 
-// resolveAmbiguousCreate looks for a record that may have been created. It retries the create only
-// if the record is still absent after [plan.AmbiguityDeadline].
+// resolveAmbiguousCreate tries to find out whether the open create in has made a record. It searches for the correlation key or,
+// in a system without such keys, waits for a listing. The create is retried only if the record is still absent after
+// [plan.AmbiguityDeadline].
 func resolveAmbiguousCreate(p *CreateInput, in *plan.Intent) {
 	if in.AwaitsDriver() {
 		return // wait for the result
@@ -229,7 +243,8 @@ func resolveAmbiguousCreate(p *CreateInput, in *plan.Intent) {
 	RetryCreate(p, in)
 }
 
-// RevisitCreate queues a record that cannot be created before atMillis, for the given reason. A fresh one keeps its priority.
+// RevisitCreate queues a record that cannot be created before atMillis, for the given reason. A recently shared record stays
+// ahead of the backlog.
 func RevisitCreate(p *plan.Planner, atMillis int64, reason string) {
 	p.Do(plan.Wait{Place: plan.SharedPlace(p.System, p.ID), AtMillis: atMillis, Fresh: p.IsFresh(p.Life(p.ID).Op.Stamp), Reason: reason})
 }
@@ -242,9 +257,9 @@ func RetryCreate(p *CreateInput, in *plan.Intent) {
 	SyncRemoteRecord(p, in)
 }
 
-// listingProvesAbsence reports whether a create without a correlation key has certainly not
-// happened: a complete listing started after the deadline, and every unlinked record in it was read
-// (see FindOwnCreate).
+// listingProvesAbsence reports whether a create without a correlation key has certainly not happened. That takes a complete
+// listing that started after the create's deadline. Every unlinked record in the listing must also have been read, so that
+// [FindOwnCreate] has checked it.
 func listingProvesAbsence(p *CreateInput, in *plan.Intent) bool {
 	st := p.State
 	if st.ListedMillis < p.Deadline(in) || st.ListedMillis > p.Now {
@@ -253,14 +268,16 @@ func listingProvesAbsence(p *CreateInput, in *plan.Intent) bool {
 	return !p.Shared.Unread
 }
 
-// PreviewCreate is like [SyncRemoteRecord] for a dry run, in which the record waits for no other. It reports whether the system lacks the
-// record, and whether its create would start.
+// PreviewCreate is like [SyncRemoteRecord] for a dry run, in which the record waits for no other record. needed is true if the
+// system lacks the record, and started is true if its create would start.
 func PreviewCreate(p *CreateInput) (needed, started bool) {
 	r, life := p.Record(p.ID), p.Life(p.ID)
-	if r.Shadow != nil || p.Sys.LinkOnly || p.IsMerged(p.ID) || plan.IsDeleted(&life) || checkEarlierLink(p.Planner, p.ID, &life) || r.Write != nil {
+	needsNoCopy := r.Shadow != nil || p.Sys.LinkOnly || p.IsMerged(p.ID) || plan.IsDeleted(&life)
+	if needsNoCopy || checkEarlierLink(p.Planner, p.ID, &life) || r.Write != nil {
 		return false, false
 	}
-	if p.SharingEnd(life.Op.Key, p.System) != nil || len(p.Shared.Adoptable) > 0 || p.Shared.Former != shadow.FormerNone && !p.Shared.HasKey {
+	hadCopy := len(p.Shared.Adoptable) > 0 || p.Shared.Former != shadow.FormerNone && !p.Shared.HasKey
+	if p.SharingEnd(life.Op.Key, p.System) != nil || hadCopy {
 		return false, false
 	}
 	if deferOrDecline(p, &life) {

@@ -10,8 +10,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// HandleKnownDuplicate handles an unlinked record that an earlier read has marked as the duplicate d, which may be nil. It reports
-// whether the record still is that duplicate.
+// This file handles duplicates. A create times out, the agent creates the ticket again, and then the first create takes effect
+// after all. The system now has two copies. The unlinked copy is the duplicate. It is never shared, and the agent deletes it
+// unless that could destroy a user's work.
+
+// HandleKnownDuplicate handles an unlinked record that an earlier read has marked as the duplicate d. It reports whether the
+// record still is that duplicate. The result is false if d is nil, or if a newer record has reused the duplicate's key.
 func HandleKnownDuplicate(p *plan.FieldPlanner, d *plan.Duplicate) bool {
 	switch {
 	case d == nil:
@@ -53,12 +57,15 @@ func removeDuplicate(p *plan.FieldPlanner, d *plan.Duplicate) {
 	p.Start(p.ConditionalWrite(&plan.Intent{Kind: connectors.WriteDelete, Record: id}, connectors.Write{}))
 }
 
-// mayHaveMoved reports whether rec may have had another key. A move keeps the time of the create, but counts as an update.
+// mayHaveMoved reports whether rec may have had another key before. A move keeps a record's time of creation, but counts as an
+// update.
 func mayHaveMoved(rec *connectors.Record) bool {
 	return rec.Created.IsZero() || !rec.Updated.Equal(rec.Created)
 }
 
-// editedByUser reports whether a record has content that neither create nor an automation put there.
+// editedByUser reports whether a user may have worked on the record that create has made. The entries and changes of the agent
+// and of automations do not count. If the system has no complete history, the function judges by the time of the last update and
+// by the values.
 func editedByUser(p *plan.FieldPlanner, create *plan.Intent) bool {
 	user := func(a connectors.Actor) bool { return !a.Self && !a.Automation }
 	for _, entries := range p.Rec.Children {
@@ -75,8 +82,8 @@ func editedByUser(p *plan.FieldPlanner, create *plan.Intent) bool {
 	return p.Rec.Updated.After(p.Rec.Created) && (mismatches(p, create) > 0 || len(p.Rec.History) == 0)
 }
 
-// HoldPossibleDuplicate keeps a new record of the agent's account from being shared if a create of
-// the agent may have made it. id is the record's ID for holds.
+// HoldPossibleDuplicate keeps a new record of the agent's account from being shared if one of the agent's creates may have made
+// it. It reports whether the record is held. id is the record's ID for holds.
 func HoldPossibleDuplicate(p *plan.Planner, id crdt.RecordID, own plan.OwnCreates) (held bool) {
 	if !p.Rec.CreatedBy.Self {
 		return false
@@ -86,7 +93,7 @@ func HoldPossibleDuplicate(p *plan.Planner, id crdt.RecordID, own plan.OwnCreate
 		suspect = suspect || slices.ContainsFunc(own.Open, (*plan.Intent).Ambiguous)
 	} else if named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation); ok {
 		sh := p.Record(named).Shadow
-		suspect = sh != nil && sh.Created != model.Millis(p.Rec.Created) // a moved record keeps its time
+		suspect = sh != nil && sh.Created != model.Millis(p.Rec.Created) // with the same time, it is the linked record after a move
 	}
 	return p.HoldUnrecognized(p.LocalHold(id, "",
 		"Entente's account created this record, and it may duplicate one that is synced already; it is not shared"), suspect)

@@ -9,19 +9,23 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// In a system without correlation keys, a create is recognized by the agent's account and by its values.
-// But that account also creates the records of other pacts, and a partner chooses the values. So the
-// attribution needs more evidence if it would link a record that the gate does not admit by itself.
+// This file keeps the agent from mistaking a private record for the result of its create, which would share that record with a
+// partner.
+//
+// In a system without correlation keys, the result of a create is recognized by the agent's account and by its values. But that
+// account also creates the records of other pacts, and a partner chooses the values. So the agent needs more evidence before it
+// links a record that the gate (plan.Admit) would not let it share anyway. Throughout, p.Rec is the local record that was read.
 
-// These allow for an error in the estimate of a system's clock, and for coarse times. A record that seems older than
-// a create by more than maxClockError is not its result. By more than usualClockError, an operator decides.
+// These margins allow for an error in the estimate of a system's clock, and for coarse times.
 const (
+	// If a record seems older than a create by more than usualClockError, an operator decides whether the create made it.
 	usualClockError = plan.MinClockCorrection + time.Second
-	maxClockError   = 2 * time.Minute
+	// If a record seems older than a create by more than maxClockError, the create did not make it.
+	maxClockError = 2 * time.Minute
 )
 
-// isForeignTo reports whether p.Rec, which the gate does not admit by itself, cannot be the result of a
-// create: it is older than that, or it is linked in another pact as the agent's own copy.
+// isForeignTo reports whether p.Rec needs evidence, and cannot be the result of create. That is the case if the record is older
+// than the create, or if it is linked in another pact as a copy that the agent made.
 func isForeignTo(p *plan.Planner, create *plan.Intent, owner plan.Ownership) bool {
 	return needsEvidence(p) && (predates(p, create, maxClockError) || owner.OtherPactsCopy)
 }
@@ -32,7 +36,8 @@ func predates(p *plan.Planner, create *plan.Intent, margin time.Duration) bool {
 	return !create.MayExist && created != 0 && created-p.ClockAhead.Milliseconds() < create.CalledMillis-margin.Milliseconds()
 }
 
-// calledInTime returns the records for which one of creates was sent early enough to have made p.Rec. It skips nil.
+// calledInTime returns the shared records that have a create in creates which was sent early enough to have made p.Rec. It skips
+// nil elements.
 func calledInTime(p *plan.Planner, creates []*plan.Intent) map[crdt.RecordID]bool {
 	records := map[crdt.RecordID]bool{}
 	for _, in := range creates {
@@ -43,25 +48,29 @@ func calledInTime(p *plan.Planner, creates []*plan.Intent) map[crdt.RecordID]boo
 	return records
 }
 
-// needsEvidence reports whether p.Rec may be linked only if a create of this pact made it, and has no
-// correlation key to prove that.
+// needsEvidence reports whether p.Rec may be linked only if a create of this pact made it, and the system has no correlation key
+// to prove that.
 func needsEvidence(p *plan.Planner) bool {
 	return !p.Sys.Capabilities.Correlation && !isAdmittedByItself(p)
 }
 
+// isAdmittedByItself reports whether the gate would let the agent share p.Rec even if no create had made it.
 func isAdmittedByItself(p *plan.Planner) bool {
 	return plan.Admit(p.Context, plan.Claim{Unselected: p.Sys.Manual}).Verdict == plan.Admitted
 }
 
-// isUncertain reports whether only an operator can confirm that a create made p.Rec: the store has no
-// record of sending it, no attempt was sent in time, or the values differ.
+// isUncertain reports whether only an operator can confirm that create made p.Rec. That applies to a record that needs evidence,
+// if the store does not show that the create was sent, if inTime is false, or if the values differ. inTime is true if some
+// attempt of the create was sent early enough to have made the record.
 func isUncertain(p *plan.FieldPlanner, create *plan.Intent, inTime bool) bool {
 	return needsEvidence(p.Planner) && (create.MayExist || !inTime || mismatches(p, create) > 0)
 }
 
-// RevokeIfUpserted ends the link of p.Rec if the system answered a create with that record, although it
-// existed before and the gate does not admit it. Some APIs update a record with the same unique value, which
-// a partner chooses. RevokeIfUpserted reports whether it ended the link.
+// RevokeIfUpserted ends the link of p.Rec if the system answered a create with that record, although the record existed before
+// and the gate does not admit it. It reports whether it ended the link.
+//
+// Some APIs do not create a record if another record has the same unique value, but update that record. A partner could otherwise
+// get a private contact linked by sharing a contact with the same e-mail address.
 func RevokeIfUpserted(p *plan.Planner, owner plan.Ownership) bool {
 	if !p.Shadow.Exempt {
 		return false
@@ -76,7 +85,8 @@ func RevokeIfUpserted(p *plan.Planner, owner plan.Ownership) bool {
 	if !owner.Excluded && isAdmittedByItself(p) {
 		return false
 	}
-	if p.Rec.CreatedBy.Self && !owner.OtherPactsCopy { // the binding may have written the time of creation
+	// The agent's own record may only seem older, because the binding may have written its time of creation.
+	if p.Rec.CreatedBy.Self && !owner.OtherPactsCopy {
 		return false
 	}
 	p.Do(plan.Unlink{Record: p.ID})

@@ -6,9 +6,15 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// FindOwnCreate returns the open create that made an unlinked record, or nil. done reports that the
-// record needs nothing else in this step: it is a duplicate, is held, or is read again once the result of a
-// create has arrived.
+// This file decides whether an unlinked local record, p.Rec, is the result of one of the agent's own creates, whose answer was
+// lost or has not arrived yet. Such a record must be linked to the shared record of that create, and must not be shared as a new
+// record. It starts at [FindOwnCreate].
+//
+// An open create is still waiting for its outcome. A late or unconfirmed create has timed out and was given up, but may still
+// take effect.
+
+// FindOwnCreate returns the open create that made an unlinked record, or nil. done is true if the record needs nothing else in
+// this step: it is a duplicate, is held, or is read again once the result of a create has arrived.
 func FindOwnCreate(p *plan.FieldPlanner, creates plan.OwnCreates, owner plan.Ownership) (own *plan.Intent, done bool) {
 	open, waiting := matchOpenCreate(p, creates.Open, owner)
 	if waiting {
@@ -16,7 +22,8 @@ func FindOwnCreate(p *plan.FieldPlanner, creates plan.OwnCreates, owner plan.Own
 		return nil, true
 	}
 	unconfirmed := creates.Late
-	possible := calledInTime(p.Planner, append([]*plan.Intent{open}, unconfirmed...)) // before matchLateCreate reopens one of them
+	// The times are checked first, because matchLateCreate may reopen an unconfirmed create.
+	possible := calledInTime(p.Planner, append([]*plan.Intent{open}, unconfirmed...))
 	own, done = matchLateCreate(p, open, unconfirmed, owner)
 	if own != nil && isUncertain(p, own, possible[own.Record]) {
 		holdUncertain(p.Planner, own, "the system stores no correlation key")
@@ -25,8 +32,8 @@ func FindOwnCreate(p *plan.FieldPlanner, creates plan.OwnCreates, owner plan.Own
 	return own, done
 }
 
-// matchOpenCreate returns the open create that may have made an unlinked record. waits is true while
-// the result of that create is outstanding.
+// matchOpenCreate returns the open create that may have made an unlinked record, or nil. waits is true if the driver has yet to
+// return the result of such a create.
 func matchOpenCreate(p *plan.FieldPlanner, open []*plan.Intent, owner plan.Ownership) (own *plan.Intent, waits bool) {
 	var candidates []*plan.Intent
 	for _, in := range open {
@@ -34,7 +41,9 @@ func matchOpenCreate(p *plan.FieldPlanner, open []*plan.Intent, owner plan.Owner
 			continue
 		}
 		if !p.Sys.Capabilities.Correlation && in.MayExist && !matchesCreate(p.Planner, in) {
-			continue // any other create is the only open one: see hasOpenKeylessCreate
+			// Only a create with MayExist must match by its values. Without correlation keys, any other create is the only open
+			// create; see hasOpenKeylessCreate.
+			continue
 		}
 		if isForeignTo(p.Planner, in, owner) {
 			continue
@@ -46,21 +55,23 @@ func matchOpenCreate(p *plan.FieldPlanner, open []*plan.Intent, owner plan.Owner
 	}
 	own = closestCreate(p, candidates)
 	if len(candidates) > 1 && mismatches(p, own) > 0 {
-		return nil, false // HoldPossibleDuplicate handles it
+		return nil, false // HoldPossibleDuplicate handles the record
 	}
 	return own, false
 }
 
-// matchLateCreate looks among the unconfirmed creates for one that made an unlinked record. open is the
-// open create that may have made it, or nil. The result is the open create to link the record
-// to, or nil; done means that the record needs nothing else in this step.
+// matchLateCreate checks whether an unconfirmed create explains an unlinked record better than the create open, which may be nil.
+// If so, and the shared record has no copy yet, the local record becomes that copy. If the shared record has a copy, the local
+// record is a duplicate.
+//
+// own is the open create to link the record to, or nil. done is true if the record needs nothing else in this step.
 func matchLateCreate(p *plan.FieldPlanner, open *plan.Intent, unconfirmed []*plan.Intent, owner plan.Ownership) (own *plan.Intent, done bool) {
 	late := closestCreate(p, unconfirmed)
 	switch {
 	case late == nil, open != nil && (open.Record == late.Record || mismatches(p, open) <= mismatches(p, late)):
 		return open, false
 	case !p.Sys.Capabilities.Correlation && mismatches(p, late) > 0:
-		return nil, false // HoldPossibleDuplicate keeps it from being shared
+		return nil, false // HoldPossibleDuplicate keeps the record from being shared
 	}
 	if isForeignTo(p.Planner, late, owner) {
 		return nil, false
@@ -75,7 +86,7 @@ func matchLateCreate(p *plan.FieldPlanner, open *plan.Intent, unconfirmed []*pla
 	case sh == nil && retry != nil:
 		return retry, false
 	case sh != nil && sh.Created == model.Millis(p.Rec.Created) && len(p.Pact.Key) > 0:
-		return nil, false // the linked record itself, moved to another key
+		return nil, false // this is the linked record itself, which has moved to another key
 	}
 	p.DropUnconfirmed(late)
 	if sh == nil && link.IsZero() { // no retry has succeeded
@@ -89,8 +100,8 @@ func matchLateCreate(p *plan.FieldPlanner, open *plan.Intent, unconfirmed []*pla
 	return nil, true
 }
 
-// closestCreate returns the first of the creates among writes that has the fewest
-// mismatches with the record, or nil if there is no create.
+// closestCreate returns the create in writes whose values differ least from the record, or nil if writes has no create. In a tie,
+// the first create wins.
 func closestCreate(p *plan.FieldPlanner, writes []*plan.Intent) (closest *plan.Intent) {
 	for _, in := range writes {
 		if in.Kind == connectors.WriteCreate && (closest == nil || mismatches(p, in) < mismatches(p, closest)) {
@@ -100,7 +111,7 @@ func closestCreate(p *plan.FieldPlanner, writes []*plan.Intent) (closest *plan.I
 	return closest
 }
 
-// mismatches counts the fields of a create that the record did not start with, ignoring
+// mismatches counts the fields in which the record's initial values differ from the values that create wrote. It ignores the
 // differences that a system's normalization can cause.
 func mismatches(p *plan.FieldPlanner, create *plan.Intent) (n int) {
 	for f, w := range create.Fields.All() {
@@ -116,8 +127,8 @@ func mismatches(p *plan.FieldPlanner, create *plan.Intent) (n int) {
 	return n
 }
 
-// matchesCreate reports whether a record's initial values equal those that a create wrote. It is
-// for systems without correlation keys.
+// matchesCreate reports whether the record's initial values equal the values of the create in, after trimming texts. It is for
+// systems without correlation keys.
 func matchesCreate(p *plan.Planner, in *plan.Intent) bool {
 	for f, w := range in.Fields.All() {
 		if f.IsPart() {
@@ -136,8 +147,8 @@ func matchesCreate(p *plan.Planner, in *plan.Intent) bool {
 	return true
 }
 
-// SwapLateCreate handles a record that was linked to an open create although an earlier attempt
-// with other values made it. The two attempts exchange their fields.
+// SwapLateCreate handles a record that was linked to the open create in, although an earlier attempt with other values made it.
+// The two attempts exchange their fields, so that in describes the values that the record really started with.
 func SwapLateCreate(p *plan.FieldPlanner, in *plan.Intent) {
 	late := closestCreate(p, append([]*plan.Intent{in}, p.Unconfirmed()...))
 	if late == in || in.Receipt.Key != "" {
@@ -147,9 +158,9 @@ func SwapLateCreate(p *plan.FieldPlanner, in *plan.Intent) {
 	p.SaveUnconfirmed(late)
 }
 
-// IsForgottenCreate reports whether a deleted record came from a create that the store has
-// lost. Lookups do not find deleted records. If the record was ever linked here, the deleted one
-// may be an earlier copy, and the result is false.
+// IsForgottenCreate reports whether the deleted record p.Rec came from a create that the store has lost. A lookup cannot tell,
+// because it does not find deleted records. If the shared record was ever linked here, p.Rec may be an earlier copy, and the
+// result is false.
 func IsForgottenCreate(p *plan.Planner) bool {
 	id, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation)
 	if !p.Sys.Capabilities.Correlation || !p.Rec.CreatedBy.Self || !ok {

@@ -12,6 +12,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file handles a shared record that can be neither created nor linked. For example, a partner shares a contact, and the
+// system has a contact with the same e-mail address that is out of scope. A create would make a second contact, and a link would
+// share the existing contact. It starts at [HoldOutOfScope].
+//
+// A sibling is a system that syncs the same local records as another record type of the pact, as when one table has both leads
+// and contacts. An unsubscribe is the value of a consent field that says that the person has opted out.
+
 // The endings of the message of a key.out_of_scope hold whose shared record is unsubscribed.
 const (
 	UnsubscribeWaits    = "; an unsubscribe is waiting"
@@ -19,19 +26,19 @@ const (
 	UnsubscribeRejected = "; an unsubscribe is waiting, because the system rejected it: "
 )
 
-// HoldOutOfScope holds the shared record id, which cannot be created because p.Rec, which is unlinked
-// and was refused by the gate with a, has its natural key.
+// HoldOutOfScope holds the shared record id, which cannot be created because the unlinked local record p.Rec has its natural key.
+// a is the gate's refusal of p.Rec, and siblings has the claim of p.Rec in each sibling.
 //
-// If a sibling binding syncs p.Rec, as when one table has two record types, an unsubscribe of such a
-// record is written to it. Other members can write to it through that binding anyway. The hold's
-// Version then names the unsubscribe, so that it is written once and a later opt-in stays.
+// If a sibling syncs p.Rec, an unsubscribe of the shared record is still written to p.Rec. That gives the other members no new
+// access, because they can write to p.Rec through the sibling anyway. The hold's Version then names the unsubscribe, so that it
+// is written only once, and a later opt-in stays.
 func HoldOutOfScope(p *plan.FieldPlanner, id crdt.RecordID, a plan.Admission, siblings map[string]plan.Claim) {
 	if p.IsMerged(id) || p.Record(id).Write != nil {
 		return
 	}
 	life := p.Life(id)
 	if life.IsZero() || p.Pact.CheckFeedOp(&life.Op) != "" || plan.IsDeleted(&life) || checkEarlierLink(p.Planner, id, &life) {
-		return // it does not wait for a create
+		return // the shared record is not waiting to be created
 	}
 	old, _ := p.Hold(id, "")
 	sibling := siblingOf(p.Planner, siblings)
@@ -71,6 +78,7 @@ func siblingOf(p *plan.Planner, claims map[string]plan.Claim) string {
 	return ""
 }
 
+// outOfScopeHold returns the hold of the shared record id, with a message that says why p.Rec is not shared.
 func outOfScopeHold(p *plan.Planner, id crdt.RecordID, sibling string, a plan.Admission) model.Hold {
 	reason := "does not meet the condition for sharing"
 	switch {
@@ -92,9 +100,9 @@ func outOfScopeHold(p *plan.Planner, id crdt.RecordID, sibling string, a plan.Ad
 	}
 }
 
-// isRetired reports whether there is no point in linking a shared record: it has left the scope of
-// all its systems, or its values would move p.Rec out of this binding too, as those of a converted
-// lead do.
+// isRetired reports whether there is no point in linking the shared record id. That is true if the record has left the scope of
+// all its systems. If a sibling syncs p.Rec, it is also true if p.Rec would be out of this binding's scope with the shared
+// values. An example is a lead that was converted to a contact.
 func isRetired(p *plan.Planner, id crdt.RecordID, sibling string) bool {
 	registers := p.Registers(p.KeyOf(id, ""))
 	all := registers.Fields(func(f crdt.Field) bool { _, _, isLink := f.LinkOf(); return isLink })
@@ -120,8 +128,9 @@ func isRetired(p *plan.Planner, id crdt.RecordID, sibling string) bool {
 	return !matches && problem == nil
 }
 
-// planUnsubscribe returns the newest unsubscribe of a shared record that the binding receives, or a
-// zero register, and the local values that p.Rec lacks for all of them.
+// planUnsubscribe looks at the unsubscribes of the shared record id in the fields that the binding receives. newest is the
+// register of the newest unsubscribe, or zero. writes has the local values that p.Rec still needs to show all of the
+// unsubscribes.
 func planUnsubscribe(p *plan.FieldPlanner, id crdt.RecordID) (newest crdt.Register, writes map[string]value.Value) {
 	b, writes := p.Sys.Binding, map[string]value.Value{}
 	for _, f := range b.Fields() {

@@ -9,14 +9,16 @@ import (
 // CodeDeclined is the code, in the journal and in a comparison, of a record that the binding does not accept.
 const CodeDeclined = "record.declined"
 
-// deferOrDecline reports whether a shared record must not be created in the system, for now or as long as its values stay
-// the same. Every change of them enqueues it again. life is its lifecycle register.
+// deferOrDecline applies the binding's conditions for receiving, and reports whether the shared record must not be created in
+// this system now. For example, a binding may accept only urgent tickets, or may place a ticket in one of several projects, which
+// are called peers. A declined record is queued again whenever its values change. life is the record's lifecycle register.
 func deferOrDecline(p *CreateInput, life *crdt.Register) bool {
 	if p.Sys.Intake == nil {
 		return false
 	}
 	id := p.ID
-	// A feed that lags has a field that was edited since after the lifecycle register, so that it would look empty.
+	// The conditions need the whole feed. A field that was edited after the record was shared comes later in the feed than the
+	// lifecycle register, and would look empty until the agent has caught up.
 	if len(p.Sys.Intake.Fields())+len(p.Sys.Peers) > 0 && !p.DryRun && !p.IsCaughtUp() {
 		p.WaitBriefly("the feed may have newer values for the conditions")
 		return true
@@ -41,7 +43,7 @@ func deferOrDecline(p *CreateInput, life *crdt.Register) bool {
 			Kind: journal.LeftScope, Code: CodeDeclined, Note: "the record is not created here until it meets the condition for receiving",
 		})
 	}
-	for _, h := range p.Record(id).Holds.Open { // an earlier attempt may have left some
+	for _, h := range p.Record(id).Holds.Open { // an earlier attempt may have left holds on fields
 		if h.Field != "" {
 			p.CloseHold(id, h.Field)
 		}

@@ -16,10 +16,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// A refused create is repeated without the optional fields that may be at fault. Updates write those
-// afterward, so only a field that is refused again gets a hold. Systems often name no field or the wrong
-// one, so the agent also leaves out whole kinds of fields. It tries each kind alone first, because some
-// fields can be set only by the create.
+// This file handles a create that the system has refused, for example because the assignee has no access to the project. It
+// starts at [HandleRefusedCreate].
+//
+// The create is repeated without the optional fields that may be at fault. Updates write the omitted fields afterward, so only a
+// field that is refused again gets a hold that alerts. Systems often name no field or the wrong field in their error, so the
+// agent also leaves out whole kinds of fields, such as all people. It first leaves out one kind at a time, because some fields
+// can be set only by the create. This series of attempts is called a search, and agentv1.CreateSearch stores its progress.
 
 // fieldKinds is a set of kinds of fields.
 type fieldKinds uint8
@@ -31,7 +34,8 @@ const (
 	texts
 )
 
-// The kinds that successive attempts leave out. A denial is rarely about a field, so it gets fewer.
+// These are the kinds of fields that successive attempts leave out. deniedStages applies if the system has denied permission. It
+// is shorter, because a denial is rarely about a field.
 var (
 	invalidStages = []fieldKinds{0, people, enums, details, texts, people | enums, people | enums | details, people | enums | details | texts}
 	deniedStages  = []fieldKinds{0, people, people | enums | details, people | enums | details | texts}
@@ -40,21 +44,23 @@ var (
 // A suspect is a field of a refused create.
 type suspect struct {
 	name     string
-	optional bool       // the record may be created without it
-	kind     fieldKinds // 0 if it is left out only when the system names it
-	omitted  bool       // the refused attempt lacked it
-	named    bool       // the system's error names it
+	optional bool       // true if the record may be created without the field
+	kind     fieldKinds // 0 if the field is left out only when the system's error names it
+	omitted  bool       // true if the refused attempt lacked the field
+	named    bool       // true if the system's error names the field
 }
 
-// nextOmission returns the fields that the next attempt leaves out, and records that in search. It reports
-// false if nothing is left to try.
+// nextOmission returns the fields that the next attempt leaves out, and advances search. ok is false if nothing is left to try.
+//
+// An optional field that the error names is blamed, and is left out from then on. If the error names a field that was left out
+// already, the field is needed, and is never left out again. Stages that would repeat an earlier attempt are skipped.
 func nextOmission(search *agentv1.CreateSearch, suspects []suspect, stages []fieldKinds) (omit []string, ok bool) {
 	var present fieldKinds
 	var omitted []string
 	for _, s := range suspects {
 		switch {
 		case !s.named || !s.optional || slices.Contains(search.Needed, s.name):
-		case s.omitted: // the system requires it
+		case s.omitted: // the system requires the field
 			search.Needed = append(search.Needed, s.name)
 		default:
 			search.Blamed = append(search.Blamed, s.name)
@@ -84,7 +90,7 @@ func nextOmission(search *agentv1.CreateSearch, suspects []suspect, stages []fie
 	return nil, false
 }
 
-// suspectOf describes the register f of a create whose error names the local field blamed.
+// suspectOf describes the register f of a refused create. blamed is the local field that the system's error names, or "".
 func suspectOf(p *plan.Planner, f crdt.Field, blamed string) suspect {
 	s := suspect{name: string(f)}
 	field, ok := p.Pact.FieldForRegister(f)
@@ -93,7 +99,8 @@ func suspectOf(p *plan.Planner, f crdt.Field, blamed string) suspect {
 	}
 	s.named = blamed != "" && slices.Contains(p.Locals(field.Name), blamed)
 	// Many systems create records only in some statuses, so even a required enum may follow later.
-	s.optional = (!field.Required || field.Type == pact.TypeEnum) && !slices.Contains(p.Pact.Key, field.Name) &&
+	mayFollow := !field.Required || field.Type == pact.TypeEnum
+	s.optional = mayFollow && !slices.Contains(p.Pact.Key, field.Name) &&
 		field.Type != pact.TypeCounter && field.Type != pact.TypeConsent && !field.Exact
 	switch field.Type {
 	case pact.TypePerson:
@@ -115,24 +122,30 @@ func suspectOf(p *plan.Planner, f crdt.Field, blamed string) suspect {
 // HandleRefusedCreate handles a create, or the lookup before it, that the system refused. It tries again with
 // fewer fields, or else holds the record.
 func HandleRefusedCreate(p *plan.Planner, in *plan.Intent, fault model.Fault, refs plan.RefusedReferences) {
-	if !strings.Contains(fault.Message, fault.Field) { // the hold is on the whole record
+	// The hold is on the whole record, so its message must name the field.
+	if !strings.Contains(fault.Message, fault.Field) {
 		fault.Message = fault.Field + ": " + fault.Message
 	}
 	if fault.Taken && !fault.KeyTaken {
 		p.Do(plan.ClaimUniqueValues{Intent: in})
 	}
-	if in.MayExist || fault.Taken { // without a taken value, the system would make one up
+	// A refused lookup is held at once. So is a create with a unique value that is taken: if the create left that value out, the
+	// system would make up a value.
+	if in.MayExist || fault.Taken {
 		holdRefused(p, in, &fault)
 		return
 	}
 	var missing []string
-	for _, d := range refs.MissingKeys { // the arrival of its target retries the create
+	// The create is retried when the target of a missing foreign key arrives.
+	for _, d := range refs.MissingKeys {
 		p.Do(plan.Await{Until: d.Until[0], Referrer: plan.SharedPlace(p.System, p.ID)})
 		missing = append(missing, string(d.Field))
 	}
-	cyclic := len(missing) > 0 && fault.ForeignKey // rows of a cycle are created first, and refer to each other later
+	// Rows that refer to each other in a cycle are created without those foreign keys, which are set later.
+	cyclic := len(missing) > 0 && fault.ForeignKey
 	switch {
-	case refs.KeyRequired, cyclic && p.Record(p.ID).Holds.Search != nil: // the system has refused the row without them too
+	// The row needs a missing foreign key, or the system has already refused the row without the missing keys.
+	case refs.KeyRequired, cyclic && p.Record(p.ID).Holds.Search != nil:
 		holdRefused(p, in, &fault)
 	case cyclic:
 		deferFields(p, in, missing, fault.Message)
@@ -140,21 +153,24 @@ func HandleRefusedCreate(p *plan.Planner, in *plan.Intent, fault model.Fault, re
 	case refs.Arrived != "":
 		p.CloseHold(p.ID, refs.Arrived)
 		enqueueFirst(p)
-	case refs.TargetMissing, fault.ForeignKey, !retryWithFewerFields(p, in, &fault): // without its type, a subtask would become a task
+	// If a reference is at fault, no fields are left out. A subtask without a parent, for example, would be created as a task if
+	// the create left out its type.
+	case refs.TargetMissing, fault.ForeignKey, !retryWithFewerFields(p, in, &fault):
 		holdRefused(p, in, &fault)
 	}
 }
 
-// retryWithFewerFields schedules the next attempt of a create, and reports whether there is one. After a
-// search has failed, other records with the same error skip theirs until they are retried, so that one
-// missing setting does not multiply the calls of a bulk load.
+// retryWithFewerFields schedules the next attempt of a create, and reports false if nothing is left to try.
+//
+// After the search for one record has failed, other records with the same error get no search until their holds are retried. One
+// missing setting thus does not multiply the calls of a bulk load.
 func retryWithFewerFields(p *plan.Planner, in *plan.Intent, fault *model.Fault) bool {
 	started := p.Record(p.ID).Holds.Search != nil
 	search := cmp.Or(proto.CloneOf(p.Record(p.ID).Holds.Search), new(agentv1.CreateSearch))
 	held := p.Record(in.Record).Holds.Open
 	if !started {
 		search.Message = fault.Message
-		failed := p.Record(crdt.RecordID{}).Holds.Search // the last search that failed
+		failed := p.Record(crdt.RecordID{}).Holds.Search // the zero ID has the last search that failed
 		if failed != nil && failed.Message == fault.Message && !slices.ContainsFunc(held, func(h *model.Hold) bool { return h.Refusal.Due }) {
 			return false
 		}
@@ -186,7 +202,8 @@ func retryWithFewerFields(p *plan.Planner, in *plan.Intent, fault *model.Fault) 
 	return true
 }
 
-// deferFields makes the next attempt of the create in leave out exactly the fields in omit.
+// deferFields makes the next attempt of the create in leave out exactly the fields in omit. It marks each such field with a quiet
+// hold.
 func deferFields(p *plan.Planner, in *plan.Intent, omit []string, reason string) {
 	for _, h := range p.Record(in.Record).Holds.Open {
 		if h.Code != model.CodeDeferred || slices.Contains(omit, string(h.Field)) {
@@ -211,7 +228,7 @@ func holdRefused(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
 	holdCreate(p, in, model.CodeCreateRefused, fault)
 }
 
-// endSearch makes the next attempt of a create have all fields.
+// endSearch ends the search, so that the next attempt of the create has all fields.
 func endSearch(p *plan.Planner, in *plan.Intent) {
 	deferFields(p, in, nil, "")
 	p.SetSearch(p.ID, nil)
@@ -222,8 +239,8 @@ const maxFailedCreates = 3
 
 const failedMessage = "the system failed to create the record, with a server error or no response; it is retried"
 
-// holdIfKeepsFailing treats a create as refused if several attempts, of which in is the last, were ambiguous
-// and had no effect. Each attempt waits for its deadline, so the fields are searched only once, and the
+// holdIfKeepsFailing treats a create as refused if several attempts had no clear answer and turned out to have no effect. in is
+// the last attempt. Each such attempt takes until its deadline, so the search for the faulty fields runs only once, and the
 // record is held meanwhile.
 func holdIfKeepsFailing(p *CreateInput, in *plan.Intent) {
 	if !in.Ambiguous() || in.Reply == plan.ReplyBounced {
@@ -236,7 +253,8 @@ func holdIfKeepsFailing(p *CreateInput, in *plan.Intent) {
 	if len(attempts) < maxFailedCreates {
 		return
 	}
-	// After a timeout or a crash, which say nothing about the fields, these attempts have all of them.
+	// Only a server error leads to an attempt with fewer fields. A timeout or a crash says nothing about the fields, so the next
+	// attempt keeps them.
 	repeat := len(attempts) <= maxFailedCreates+len(invalidStages)
 	if repeat && in.Reply == plan.ReplyFailed {
 		repeat = retryWithFewerFields(p.Planner, in, &model.Fault{Message: failedMessage})
@@ -255,7 +273,7 @@ func holdCreate(p *plan.Planner, in *plan.Intent, code string, fault *model.Faul
 	life := p.Life(in.Record)
 	h := model.Hold{Record: in.Record, Key: in.Key, Code: code, Message: fault.Message, Version: life.Op.ID()}
 	p.Refuse(h, model.RefusalCause{Parent: in.Record, Denied: fault.Class == connectors.ClassDenied, Blocked: fault.IsBlocked()})
-	p.Enqueue(plan.WorkItem(in)) // to alert the records that wait for this one
+	p.Enqueue(plan.WorkItem(in)) // to alert the records that wait for this record
 }
 
 // enqueueFirst queues the create ahead of the backlog.

@@ -7,8 +7,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// createOrLookUp creates a record, but first looks for it if the store may have lost the intent of
-// an earlier create.
+// This file avoids a second copy of a record after a restart of the agent. The store may have been restored from a backup, and
+// may have forgotten a create that an earlier run has sent. The agent therefore looks for a copy before it creates a record that
+// was shared before the start.
+
+// createOrLookUp starts the create in. If the store may have lost the intent of an earlier create, it looks for the copy first.
+// life is the record's lifecycle register.
 func createOrLookUp(p *CreateInput, in *plan.Intent, life *crdt.Register) {
 	restored := plan.MayPredateRestore(&p.Feed, life)
 	if !restored && !predatesStart(p, life) {
@@ -25,8 +29,9 @@ func createOrLookUp(p *CreateInput, in *plan.Intent, life *crdt.Register) {
 	resolveAmbiguousCreate(p, in)
 }
 
-// isSharedSinceStart reports whether this run has shared a record that is newer than the run. Its op has no place in the feed yet, and
-// would count as older than the restore. The lookup then suffices, and the create need not wait for an earlier one to show.
+// isSharedSinceStart reports whether this run of the agent has itself shared the record, the record is newer than the run, and
+// the system has correlation keys. The op of such a record has no place in the feed yet, and so would count as older than the
+// restore. One lookup suffices for it, and its create need not wait for an earlier create to show.
 func isSharedSinceStart(p *CreateInput, life *crdt.Register) bool {
 	started := max(p.Feed.RestartMillis, plan.IncarnationMillis(p.Self.Incarnation))
 	return p.Sys.Capabilities.Correlation && life.Op.Author == p.Author() && life.Op.Stamp.Millis()+p.Self.AheadMillis > started
@@ -42,18 +47,19 @@ func predatesStart(p *CreateInput, life *crdt.Register) bool {
 	switch {
 	case p.Feed.RestartMillis == 0 || !p.Sys.Capabilities.Correlation:
 		return false
-	case p.IsOwnAuthor(life.Op.Author): // from another system of this agent; the store may have forgotten sharing it too
+	// The record comes from another system of this agent. The store may also have forgotten that it had shared the record before.
+	case p.IsOwnAuthor(life.Op.Author):
 		return life.Op.Author != p.Author() || life.Op.Stamp.Millis()+p.Self.AheadMillis <= p.Feed.RestartMillis
 	}
-	return life.Origin.Epoch != p.Feed.Epoch || life.Origin.Offset <= p.Feed.FirstHead // other epochs are older
+	return life.Origin.Epoch != p.Feed.Epoch || life.Origin.Offset <= p.Feed.FirstHead // any other epoch is older than the start
 }
 
 // maxRestartWait limits how long a start delays creates. The wait guards only against a backup that was
 // restored right after a create, and searches rarely lag by as much as their connectors allow for.
 const maxRestartWait = 15 * time.Second
 
-// deferCreateAfterRestart postpones a record that predates the start until the system's search
-// includes everything created before it, and reports whether it did. Newer records are created at
+// deferCreateAfterRestart postpones the create of a record that was shared before the agent started, and reports whether it did.
+// The record waits until the system's search includes everything that was created before the start. Newer records are created at
 // once.
 func deferCreateAfterRestart(p *CreateInput) bool {
 	c, restart := &p.Sys.Capabilities, p.Feed.RestartMillis

@@ -14,11 +14,19 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// OtherAgent returns a message for the operator if record id must not be linked, because another agent of this site uses the
-// system's name, after which link registers are named. Otherwise it returns "".
+// This file has the checks that createIfReady makes before it creates the copy of a shared record. Most of them look for a local
+// record that may be the copy already: a record from an earlier sync, a record with the same natural key, or a ticket that
+// somebody copied by hand. Each check returns true if the record must not be created now, and has then opened the hold or queued
+// the work that is needed.
 //
-// That holds for a record that the other agent has linked. If this agent has no links in the system, it holds for all records, so that
-// the agent that came second stops and the first one continues.
+// The argument life is the record's lifecycle register, or the version of that register, which a hold refers to. A rival is
+// another shared record with the same natural key.
+
+// OtherAgent returns a message for the operator if the record id must not be linked, because another agent of this site uses the
+// same system name. Both agents would write the same link registers, which are named after the system. Otherwise it returns "".
+//
+// The message is returned for every record that the other agent has linked. If this agent has no links in the system, it is
+// returned for all records, so that the agent that came second stops and the first agent continues.
 func OtherAgent(p *plan.Planner, id crdt.RecordID) string {
 	other := p.State.OtherAgent
 	if r := p.LinkRegister(id); p.IsOfOtherAgent(&r) {
@@ -30,12 +38,14 @@ func OtherAgent(p *plan.Planner, id crdt.RecordID) string {
 		"; give the system that was added last another name, such as " + p.System + "-" + string(p.Config.Agent) + ", then retry"
 }
 
-// awaitAdoption reports whether the record must not be created, because it had a local one before, which may still exist.
+// awaitAdoption reports whether the record must not be created, because it had a local record in an earlier sync. That local
+// record may still exist and be linked again, which is called adoption. A record that an operator had unlinked is not created
+// either.
 func awaitAdoption(p *CreateInput) bool {
 	switch s := p.Shared; {
 	case len(s.Adoptable) > 0:
 		for _, local := range s.Adoptable {
-			p.Enqueue(model.KeyItem(local.Key)) // the read links it, if the gate admits it
+			p.Enqueue(model.KeyItem(local.Key)) // the read links the local record, if the gate admits it
 		}
 	case s.Former == shadow.FormerNone, s.Scanned:
 		return s.Former == shadow.FormerUnlinked
@@ -45,8 +55,8 @@ func awaitAdoption(p *CreateInput) bool {
 	return true
 }
 
-// holdIfDeletedBetween holds a record whose local one is gone since an earlier sync. A table that only receives, or that has none of
-// its former rows, is meant to be filled again.
+// holdIfDeletedBetween holds a record whose local record was deleted after an earlier sync had linked it, and reports whether the
+// record is held. A table is filled again without a hold if it never sends deletes, or if it has none of its former rows.
 func holdIfDeletedBetween(p *CreateInput, life crdt.OpID) bool {
 	s := p.Shared
 	if s.Former == shadow.FormerNone || s.HasKey && (p.Sys.KeepsDeletes || !p.State.HasFormerRows) {
@@ -58,7 +68,8 @@ func holdIfDeletedBetween(p *CreateInput, life crdt.OpID) bool {
 	})
 }
 
-// holdIfCopyMayExist holds a record whose copy a restore may have unlinked, until an operator links the two or retries the hold.
+// holdIfCopyMayExist holds a record whose copy may have lost its link in a restore, and reports whether the record is held. The
+// hold stays until an operator links the two records or retries the hold.
 func holdIfCopyMayExist(p *CreateInput, life crdt.OpID) bool {
 	d := p.Record(p.ID).Holds.Decision("")
 	if p.Shared.LostCopy == "" || d.Kind == model.Retried && d.Code == model.CodeLinkUncertain {
@@ -71,14 +82,14 @@ func holdIfCopyMayExist(p *CreateInput, life crdt.OpID) bool {
 	return true
 }
 
+// awaitFirstListing queues the record again, to give the agent time to read the system's existing records.
 func awaitFirstListing(p *CreateInput) {
 	// A millisecond for each queued item neither delays a small first load, nor slows down a large one with retries.
 	delay := max(min(p.State.Items, p.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
 	p.WaitUntil(p.Now+delay, "the system's existing records are read first")
 }
 
-// awaitKeyMatch reports whether the record must not be created yet, because a local one may have the same natural key. life is the
-// version of its lifecycle register, as in the functions below.
+// awaitKeyMatch reports whether the record must not be created yet, because a local record may have the same natural key.
 func awaitKeyMatch(p *CreateInput, life crdt.OpID) bool {
 	switch s := p.Shared; {
 	case !s.HasKey:
@@ -88,7 +99,8 @@ func awaitKeyMatch(p *CreateInput, life crdt.OpID) bool {
 	case p.Pact.PrimaryKey && awaitRivalRows(p):
 		p.WaitLonger("another record has its primary key")
 	case len(s.Unlinked) > 0:
-		p.Enqueue(model.KeyItem(s.Unlinked[0].Key)) // the read links it, or opens the hold of one that is out of scope
+		// The read links the local record, or opens a hold if the local record is out of scope.
+		p.Enqueue(model.KeyItem(s.Unlinked[0].Key))
 		if !s.Unlinked[0].OutOfScope && p.Pact.PrimaryKey {
 			AwaitUnlinkedRow(p.Planner)
 		} else if !s.Unlinked[0].OutOfScope {
@@ -100,6 +112,7 @@ func awaitKeyMatch(p *CreateInput, life crdt.OpID) bool {
 	return true
 }
 
+// holdIfKeyLinked holds the record if a rival is linked to a local record in this system, and reports whether it did.
 func holdIfKeyLinked(p *CreateInput, life crdt.OpID) bool {
 	for _, id := range p.Shared.Rivals {
 		if sh := p.Record(id).Shadow; sh != nil {
@@ -116,18 +129,19 @@ func holdIfKeyLinked(p *CreateInput, life crdt.OpID) bool {
 // NameOf returns the name by which users know a linked record.
 func NameOf(sh *shadow.Record) string { return cmp.Or(sh.Number, string(sh.Key)) }
 
-// awaitRivalRows reports whether another record has the primary key, or has its row here. It then ends that link, unless the row is
-// about to be written or deleted.
+// awaitRivalRows reports whether the row must wait, because a rival owns its primary key or still has a row with that key here.
+// If this record owns the key, the function ends the rival's link, unless the rival's row is about to be written or deleted.
 func awaitRivalRows(p *CreateInput) bool {
 	if p.Shared.Owner != p.ID {
-		return true // until its site gives it up, or the owner is deleted
+		return true // the row waits until its own site gives it up, or the owner is deleted
 	}
 	for _, id := range p.Shared.Rivals {
 		rival := p.Record(id)
 		if rival.Shadow == nil {
 			continue
 		}
-		if rival.Shadow.State().IsDetached() { // otherwise a listing could show the new row as this one, restored
+		// The rival's row is deleted. Its link must end, or a listing could make the new row look like the rival's row, restored.
+		if rival.Shadow.State().IsDetached() {
 			p.Do(plan.Unlink{Record: id})
 			continue
 		}
@@ -141,15 +155,17 @@ func awaitRivalRows(p *CreateInput) bool {
 	return false
 }
 
-// AwaitUnlinkedRow schedules the next attempt to create a record whose primary key an unlinked row has. Not every table reports the
-// deletion of such a row, so each attempt reads it. The wait grows with the queue, which limits those reads to about ten a second.
+// AwaitUnlinkedRow schedules the next attempt to create a record whose primary key belongs to an unlinked row. Not every table
+// reports the deletion of such a row, so each attempt reads the row. The wait grows with the queue, which limits these reads to
+// about ten a second.
 func AwaitUnlinkedRow(p *plan.Planner) {
 	delay := min(max(100*p.State.Items, model.MinAmbiguousWait.Milliseconds()), p.Config.MaxRetryDelay().Milliseconds())
 	p.Do(plan.Wait{Place: plan.SharedPlace(p.System, p.ID), AtMillis: p.Now + delay, Reason: "a local row has its primary key"})
 }
 
-// mergeWithSameRecord reports whether the system has the record already under another natural key; see pact.Field.Identifies. The two
-// shared records are then merged. If the site may not merge, or several local records match, it opens a hold.
+// mergeWithSameRecord reports whether the system has the record already under another natural key, such as a contact whose second
+// e-mail address is this record's address; see pact.Field.Identifies. The two shared records are then merged. If the site may not
+// merge, or if several local records match, the function opens a hold.
 func mergeWithSameRecord(p *CreateInput, life crdt.OpID) bool {
 	same := p.Shared.Same
 	if len(same) == 0 {
@@ -174,18 +190,24 @@ func mergeWithSameRecord(p *CreateInput, life crdt.OpID) bool {
 	return true
 }
 
-// awaitDecision reports whether a record that existed in its origin must not be created, because it waits for the decision between
-// copying and linking, or is linked to the only local one that matches it. It holds one that matches several, or whose number is unknown.
+// awaitDecision handles a record that is older than the sync, and so may have a copy here that somebody made by hand. It reports
+// whether the record must not be created.
+//
+// The record waits until an operator has decided whether such records are copied or linked. If they are linked, the record is
+// linked to the only local record that matches it, and is created if no local record matches. It is held if several local records
+// match, or if it lacks the number by which it would be matched.
 func awaitDecision(p *CreateInput, life *crdt.Register) bool {
 	s, phase, it := p.Shared, model.Phase(p.State.GetExisting().GetPhase()), model.RecordItem(p.ID)
-	if !s.Existed || phase == model.PhaseFirst || phase == model.PhaseCopy || phase.IsUndecided() && s.NoneHere {
+	isCopied := phase == model.PhaseFirst || phase == model.PhaseCopy || phase.IsUndecided() && s.NoneHere
+	if !s.Existed || isCopied {
 		return false
 	}
 	if phase != model.PhaseMatching && phase != model.PhaseLinked {
 		p.Do(plan.AwaitDecision{Kind: model.ExistingIncoming, Item: it})
 		return true
 	}
-	if !s.Comparable || len(s.Matches) > 1 { // until it is settled, no local record is shared
+	// Until this record is settled, none of the existing local records is shared.
+	if !s.Comparable || len(s.Matches) > 1 {
 		message := "not linked: " + string(life.Op.Author.Site) + " does not publish this record's primary key or number; it must choose to share its numbers"
 		if s.Comparable {
 			message = fmt.Sprintf("not linked: %d local records have the same %s, such as %s and %s; link the right one",
@@ -211,8 +233,9 @@ func awaitDecision(p *CreateInput, life *crdt.Register) bool {
 // value once it has shared the target.
 const valueGrace = 30 * time.Second
 
-// awaitReference reports whether the target of a reference does not exist here, and the reference is required or the target's type
-// precedes the record's own. The hold is quiet while the agent creates the target.
+// awaitReference reports whether the create must wait for the target of a reference, such as the parent of a subtask. It waits if
+// the target does not exist here, and either the reference is required or the target's type is created before the record's own
+// type. The hold is quiet while the agent is creating the target.
 func awaitReference(p *CreateInput, life crdt.OpID) bool {
 	h, d := model.Hold{Record: p.ID, Code: model.CodeRefWaiting, Version: life}, p.Shared.Reference
 	switch {

@@ -13,10 +13,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// CaptureDelete handles a record that the system reports as deleted. It emits the delete if the
-// pact and the binding permit that. Otherwise it restores the row if the binding asks for that, or else opens a hold.
+// This file handles a linked record that was deleted in its own system, and a deleted record that comes back, for example from a
+// recycle bin. It starts at [CaptureDelete]. A record is detached once its shadow says that the local record is deleted.
+
+// CaptureDelete handles a record that the system reports as deleted. It emits the delete if the pact and the binding permit that.
+// Otherwise it has the row created again if the binding asks for that, or else opens a hold. The deletion of a paused record, or
+// of a record that has only moved to another key, is not sent.
 func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
-	if in := p.OpenWrite(); in != nil && in.Kind == connectors.WriteCreate && !in.MayExist { // deleted before it was read back
+	// The agent has just created the record, and a user has deleted it before it was read back.
+	if in := p.OpenWrite(); in != nil && in.Kind == connectors.WriteCreate && !in.MayExist {
 		plan.AdoptCreated(p, in) // the user saw the versions that the create wrote
 	}
 	cleanUpAfterDelete(p.Planner)
@@ -48,7 +53,8 @@ func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 		emitDelete(p, &life)
 		return
 	}
-	if !p.Sys.KeepsDeletes { // otherwise not even that leaves the system
+	// If the binding keeps deletes to itself, the other sites are not even told that the record is absent.
+	if !p.Sys.KeepsDeletes {
 		p.Do(plan.ReportAbsent{})
 	}
 	h := p.OutgoingHold(model.CodeDeletedHere, "the record was deleted here, but the deletion is not synced; the other systems keep it")
@@ -56,8 +62,8 @@ func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 	p.OpenHold(h)
 }
 
-// detach marks the local record as deleted in its shadow, and closes the record's hold if it has
-// one of the codes.
+// detach marks the local record as deleted in its shadow, and closes the holds of its references. It also closes the record's own
+// hold if that has one of the codes.
 func detach(p *plan.FieldPlanner, codes ...string) {
 	noteDeleted(p)
 	closeReferenceHolds(p.Planner)
@@ -72,7 +78,8 @@ func holdDelete(p *plan.FieldPlanner, life *crdt.Register, d plan.LocalDeletion)
 	if deferDeleteIfMoving(p.Planner, d.Listed) {
 		return true
 	}
-	if p.RestoreAccepted && p.Sys.Capabilities.Table { // an operator has approved it
+	// An operator has already accepted that a restored table lacks this row.
+	if p.RestoreAccepted && p.Sys.Capabilities.Table {
 		return false
 	}
 	h := p.OutgoingHold("", "more records were deleted here within an hour than the limit allows")
@@ -98,7 +105,8 @@ func cleanUpAfterDelete(p *plan.Planner) {
 	p.Do(plan.StopSyncing)
 	in := p.OpenWrite()
 	if in != nil && !in.AwaitsDriver() {
-		if len(p.Pact.Key) > 0 { // it may have moved
+		// A record with a natural key may only have moved, so its write is kept to be confirmed under the new key.
+		if len(p.Pact.Key) > 0 {
 			p.SuspendWrite(in)
 		} else {
 			p.CloseWrite(in)
@@ -107,8 +115,9 @@ func cleanUpAfterDelete(p *plan.Planner) {
 	p.CloseHoldWithCode(p.Shadow.ID, model.CodeNotFound, model.CodeDenied, model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeRecordBug, model.CodeMatchFailed)
 }
 
-// holdLateDelete holds a local deletion that an unconfirmed delete of the agent may have caused.
-// Another site may have restored the record since, and sending the deletion would undo that.
+// holdLateDelete holds a local deletion that the agent itself may have caused, by a delete that timed out and took effect late.
+// Another site may have restored the record since, and sending the deletion would undo that. It reports whether the deletion is
+// held.
 func holdLateDelete(p *plan.Planner) (held bool) {
 	suspect := slices.ContainsFunc(p.Unconfirmed(), func(in *plan.Intent) bool {
 		return in.Kind == connectors.WriteDelete && !plan.IsExpired(p, in)
@@ -117,15 +126,14 @@ func holdLateDelete(p *plan.Planner) (held bool) {
 		"the record was deleted here, possibly by an earlier delete of Entente that timed out; the deletion is not sent"), suspect)
 }
 
-// A record that moves within its system is deleted under one local key and appears under another.
-// Other sites may delete their copies when they receive a delete. So if the pact has a natural key,
-// a delete is emitted only after processing a listing that started at least
-// Capabilities.MaxStaleness later.
+// A record that moves within its system is deleted under one local key and appears under another key. Sending that delete could
+// make other sites delete their copies. So if the pact has a natural key, a delete is emitted only after the agent has processed
+// a listing that started at least [MoveWait] later.
 
-// deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
-// it holds the delete and schedules another read.
+// deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so, it holds the delete and
+// schedules another read. listed is true if the agent has processed a listing that is recent enough to show the move.
 func deferDeleteIfMoving(p *plan.Planner, listed bool) bool {
-	if len(p.Pact.Key) == 0 || p.Pact.PrimaryKey { // a row's local key is its primary key
+	if len(p.Pact.Key) == 0 || p.Pact.PrimaryKey { // a row cannot move, because its local key is its primary key
 		return false
 	}
 	h, _ := p.Hold(p.Shadow.ID, "")
@@ -149,8 +157,8 @@ func deferDeleteIfMoving(p *plan.Planner, listed bool) bool {
 	return false
 }
 
-// SkipLocalDelete keeps the held deletion h from being sent, at an operator's request. The record
-// stays live in the pact. A table that receives rows gets it back; in any other system it is no longer synced.
+// SkipLocalDelete keeps the held deletion h from being sent, at an operator's request. The record stays live in the pact. A table
+// that receives rows gets the row back. In any other system, the record is no longer synced.
 func SkipLocalDelete(p *plan.Planner, h *model.Hold) {
 	p.CloseHold(h.Record, h.Field)
 	switch {
@@ -178,10 +186,11 @@ func CaptureUndelete(p *plan.Planner, in *plan.Intent) {
 	EmitUndelete(p, &life)
 }
 
-// MarkPresent withdraws the absence report and closes the holds of a record that was missing or
-// deleted and can be read again. stale reports that the read predates the record's deletion, and
-// must be ignored. Otherwise a detached record was restored by a user, and [CaptureUndelete] or
-// [Reconcile] reattaches it.
+// MarkPresent handles a record that was missing or deleted, and that can be read again. It tells the other sites that the record
+// is no longer absent, and closes the holds about its absence.
+//
+// stale is true if the read predates the record's deletion, and must be ignored. If a detached record is read and stale is false,
+// a user has restored the record, and [CaptureUndelete] or [Reconcile] makes it sync again.
 func MarkPresent(p *plan.Planner) (stale bool) {
 	detached, updated := p.Shadow.State().IsDetached(), model.Millis(p.Rec.Updated)
 	stale = detached && updated != 0 && updated < p.Shadow.Updated
@@ -196,26 +205,29 @@ func MarkPresent(p *plan.Planner) (stale bool) {
 	p.ResumeWrite()
 	p.CloseHoldWithCode(p.Shadow.ID, model.CodeMaybeMoved, model.CodeNotFound, model.CodeMergedHere, model.CodeDenied, model.CodeDeletedHere, model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeRecordBug,
 		model.CodeUnrecognized, model.BrakeDeleteOut.Code())
-	if h.Code == model.CodeMaybeMoved { // undeleted, or a stale read; read again, since no listing repeats the delete
+	// Either a user has restored the record, or this read is stale. The record is read again, because no listing repeats the
+	// delete.
+	if h.Code == model.CodeMaybeMoved {
 		p.BackOff(0, p.Sys.Capabilities.MaxStaleness, "the read that showed the deleted record may have been stale")
 	}
 	return stale
 }
 
-// presenceOf returns the value of the absence register for a record that can be read.
+// presenceOf returns the value of the absence register, which tells the other sites whether their edits reach the record, for a
+// record that can be read. The value is null unless the system has closed the record for good.
 func presenceOf(p *plan.Planner) value.Value {
 	if !p.Rec.Final {
 		return value.Null()
 	}
 	r := p.Desired(p.Key(crdt.AbsenceField(p.Config.Site, p.System)))
-	if e, _ := model.ParseEnding(p.Open(&r.Op)); e.Closed { // it keeps the time of the closing
+	if e, _ := model.ParseEnding(p.Open(&r.Op)); e.Closed { // the register keeps the time at which the record was closed
 		return e.Value()
 	}
 	return model.Ending{Closed: true, AtMillis: p.Rec.Updated.Add(-p.ClockAhead).UnixMilli()}.Value()
 }
 
-// DropIncoming closes the holds of the received changes that a record will never get, because it is closed for good. The
-// holds about withdrawn content stay.
+// DropIncoming closes the holds of the received changes that a record will never get, because the system has closed the record
+// for good. A hold stays if it is about a comment or a file that its author has withdrawn, and that the agent could not remove.
 func DropIncoming(p *entries.Planner) {
 	ids := []crdt.RecordID{p.ID}
 	for _, child := range p.Children[p.Shadow.Shared()] {
@@ -223,7 +235,8 @@ func DropIncoming(p *entries.Planner) {
 	}
 	for _, id := range ids {
 		for _, h := range slices.Clone(p.Record(id).Holds.Open) {
-			if !h.Outgoing && (h.IsUnapplied() || h.IsRefusal() || id != p.ID) && h.Code != model.CodeEntryNotRemoved && !h.IsAboutPartner() {
+			isIncomingChange := !h.Outgoing && (h.IsUnapplied() || h.IsRefusal() || id != p.ID)
+			if isIncomingChange && h.Code != model.CodeEntryNotRemoved && !h.IsAboutPartner() {
 				p.CloseHold(id, h.Field)
 			}
 		}
@@ -244,7 +257,8 @@ func closeReferenceHolds(p *plan.Planner) {
 	}
 }
 
-// MoveWait returns how long after a deletion a listing must have started that would show the record under another key.
+// MoveWait returns how long after a deletion a listing must start, so that it shows the record under its new key if the record
+// has moved.
 func MoveWait(c *connectors.Capabilities) time.Duration {
 	return max(c.MaxStaleness, model.MinAmbiguousWait)
 }

@@ -14,13 +14,21 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Reconcile brings the existence of a local record in line with its lifecycle register, and reports
-// whether the record is live, so that its fields may be written. The record must have been read
-// and must not be paused. reentered is set if it came back into scope with this read.
-// debounced means that an edit of the record is being debounced.
+// This file handles a linked record that another system has deleted. It starts at [Reconcile]. The binding's on_delete, called
+// the delete policy here, says what happens to the local record: the agent may add a comment, set fields such as the status,
+// delete the record, or leave the decision to an operator.
+//
+// Throughout, life is the record's lifecycle register, which has the delete, and l is its decoded value.
+
+// Reconcile applies the delete policy if the shared record is deleted. live is true if the record is not deleted, so that its
+// fields may be written. The record must have been read, and must not be paused.
+//
+// reentered is true if the record came back into scope with this read. debounced is true if a local edit of the record is being
+// debounced, and so has not been sent yet.
 func Reconcile(p *entries.Planner, d *plan.RemoteDeletion, reentered, debounced bool) (live bool) {
 	life := p.Life(p.ID)
-	if life.IsZero() { // only partly shared before the outbox was lost
+	// The outbox was lost when the record was only partly shared, so its lifecycle is emitted now.
+	if life.IsZero() {
 		EmitCreated(p.Planner, &life)
 		p.Requeue()
 		return false
@@ -46,7 +54,7 @@ func Reconcile(p *entries.Planner, d *plan.RemoteDeletion, reentered, debounced 
 // hold. returned is set if the record was restored here, or came back into scope, with this read.
 func applyRemoteDelete(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Register, l *crdt.Lifecycle, returned bool) {
 	if life.Origin.IsZero() {
-		return // deleted in another system of this agent; wait for the hub
+		return // another system of this agent has deleted the record, and the hub has yet to accept that
 	}
 	h := model.Hold{Record: p.Shadow.ID, Key: p.Shadow.Key, Code: model.CodeDeletedElsewhere, Version: life.Op.ID()}
 	old, _ := p.Hold(p.Shadow.ID, "")
@@ -114,15 +122,19 @@ func hasEditUnseenByDelete(p *entries.Planner, life *crdt.Register, l *crdt.Life
 	return false
 }
 
-// hasLosingLocalEdit reports whether a local edit lost a conflict that is still open, or is in the
-// outbox, ahead of the feed, and superseded by another version. The age of the conflict does not
-// matter, because a losing value cannot be restored to a deleted record. A conflict does not count if
-// the delete l lists its loser as seen, as when that lost to an earlier delete and so stayed current.
+// hasLosingLocalEdit reports whether a local edit of the record has lost to another version. Either the edit has an open
+// conflict, or the edit is still in the outbox and the feed has yet to deliver its conflict. The age of a conflict does not
+// matter, because a losing value cannot be restored to a deleted record.
+//
+// A conflict does not count if the delete l lists the losing edit as seen. That happens if the edit lost to an earlier delete,
+// and so stayed the current version of its field.
 func hasLosingLocalEdit(p *plan.Planner, l *crdt.Lifecycle) bool {
 	feed := &p.Feed
 	for _, e := range p.Registers(p.Key("")).Pending {
 		if e.Acked && e.Offset <= feed.Offset {
-			continue // not trimmed yet; if it lost, the feed has delivered the conflict
+			// The feed has passed this op, which is only waiting to leave the outbox. If the op has lost, p.Conflicts has the
+			// conflict.
+			continue
 		}
 		if r := p.Desired(e.Op.Key); !r.Op.Key.Field.Reserved() && r.Op.ID() != e.Op.ID() {
 			return true
@@ -135,8 +147,7 @@ func hasLosingLocalEdit(p *plan.Planner, l *crdt.Lifecycle) bool {
 	})
 }
 
-// changedSinceDelete reports whether another account than the agent's changed any field of the
-// local record after the remote delete.
+// changedSinceDelete reports whether somebody other than the agent has changed the local record after the remote delete.
 func changedSinceDelete(p *plan.Planner, life *crdt.Register) bool {
 	own := int64(0)
 	for _, f := range p.Shadow.Fields.All() {
@@ -145,8 +156,8 @@ func changedSinceDelete(p *plan.Planner, life *crdt.Register) bool {
 	return ChangedSince(p, own, life.Op.Stamp)
 }
 
-// ChangedSince reports whether p.Rec was changed after a stamp, and after the agent's last comment and its
-// last write of a field, which was at own on the system's clock.
+// ChangedSince reports whether p.Rec was last updated after stamp, and also after the agent's own last comment and last write of
+// a field. own is the time of that write, on the system's clock.
 func ChangedSince(p *plan.Planner, own int64, stamp crdt.Stamp) bool {
 	for _, c := range p.Rec.Comments() {
 		if c.Author.Self {
@@ -157,8 +168,8 @@ func ChangedSince(p *plan.Planner, own int64, stamp crdt.Stamp) bool {
 	return at > own && at-p.ClockAhead.Milliseconds()-p.Self.AheadMillis > stamp.Millis()
 }
 
-// applyDeletePolicy starts the next write that the delete policy requires: first the comment, then
-// the field update or the delete.
+// applyDeletePolicy starts the next write that the delete policy requires: first the comment, then the update of fields or the
+// delete. If the delete of a row is blocked, an update that frees the row may come first; see planUnblocking.
 func applyDeletePolicy(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Register) {
 	policy := &p.Sys.OnDelete
 	note := DeleteCommentID(p.Planner, life)
@@ -210,8 +221,8 @@ func applyDeletePolicy(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Re
 // about a minute.
 const quietDeleteAttempts = 6
 
-// deferDeleteIfReferenced puts off the delete of a record to which a synced record refers, and reports
-// whether it did. The deletes and edits of such records arrive in no particular order.
+// deferDeleteIfReferenced puts off the delete of a record to which a synced record refers, and reports whether it did. For
+// example, the delete of a customer may arrive before the deletes of the customer's orders.
 func deferDeleteIfReferenced(p *plan.Planner, life *crdt.Register, referrers plan.Referrers) bool {
 	if referrers.First == "" && !referrers.Unchecked {
 		return false
@@ -225,13 +236,15 @@ func deferDeleteIfReferenced(p *plan.Planner, life *crdt.Register, referrers pla
 	return true
 }
 
-// RetryDelete repeats, with backoff, a delete that a system rejected with the given message. A foreign
-// key also protects a record from references that the agent does not know.
+// RetryDelete repeats, with backoff, a delete that a system has rejected with the given message. The likely cause is a foreign
+// key in a row that the agent does not know.
 func RetryDelete(p *plan.Planner, in *plan.Intent, message string) {
 	h := model.Hold{Record: in.Record, Key: in.Key, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID}
 	retryDelete(p, h, in.Attempts, "this system rejected the delete, probably because other records refer to it; it is retried: "+message)
 }
 
+// retryDelete opens the hold h for a blocked delete, and queues the record with backoff. The hold is quiet for the first
+// attempts.
 func retryDelete(p *plan.Planner, h model.Hold, attempts uint64, reason string) {
 	old, _ := p.Hold(h.Record, "")
 	// The count of attempts starts again in a dry run and after a restart, but the delete is as blocked as before.
@@ -241,14 +254,15 @@ func retryDelete(p *plan.Planner, h model.Hold, attempts uint64, reason string) 
 	p.BackOff(attempts, 0, "other records refer to it")
 }
 
-// keepDeletedRecord pauses a record after the delete policy was applied to it. written holds the
-// local fields that the policy set; they must not count as edits.
+// keepDeletedRecord pauses a local record that stays in its system after the delete policy was applied. written has the local
+// fields that the policy has set, which must not count as edits.
 func keepDeletedRecord(p *plan.Planner, written map[string]value.Value) {
 	for _, f := range p.Sys.Binding.Fields() {
 		locals := p.Locals(f)
 		wrote := slices.ContainsFunc(locals, func(name string) bool { _, ok := written[name]; return ok })
 		if observed, complete := model.TupleOf(p.Rec.Fields, locals); wrote && complete {
-			p.EditShadow().Fields.Set(f, shadow.Field{Observed: shadow.ValuesOf(observed)}) // no version: resuming writes the pact's value
+			// The field gets no version, so the pact's value is written if the record is undeleted.
+			p.EditShadow().Fields.Set(f, shadow.Field{Observed: shadow.ValuesOf(observed)})
 		}
 	}
 	plan.SaveRevisionOnly(p)
@@ -256,8 +270,8 @@ func keepDeletedRecord(p *plan.Planner, written map[string]value.Value) {
 	pause(p, shadow.OnRemoteDelete)
 }
 
-// hasDeleteComment reports whether a record has the comment for this delete although a rebuilt or
-// stale store has no entry link for it.
+// hasDeleteComment reports whether the record already has the delete policy's comment for this delete. It looks at the comments
+// themselves, because a rebuilt or stale store may have no entry link for that comment.
 func hasDeleteComment(p *entries.Planner, life *crdt.Register) bool {
 	return p.Self.IsRecovered() && slices.ContainsFunc(p.Rec.Comments(), func(c connectors.Entry) bool {
 		at := c.At.Add(entries.MaxOrphanTimeDiff-p.ClockAhead).UnixMilli() - p.Self.AheadMillis
@@ -269,6 +283,7 @@ func hasDeleteComment(p *entries.Planner, life *crdt.Register) bool {
 // write that did not happen is repeated.
 func ConfirmDeleteWrite(p *plan.Planner, in *plan.Intent) {
 	writes := in.Fields.Get(crdt.FieldLifecycle).Writes
+	// If the policy is to delete the record, an update can only be the update from planUnblocking.
 	if in.Kind == connectors.WriteUpdate && p.Sys.OnDelete.Delete {
 		if adoptUnblocking(p, in) || p.Deadline(in) <= p.Now {
 			p.CloseWrite(in)
@@ -289,8 +304,8 @@ func ConfirmDeleteWrite(p *plan.Planner, in *plan.Intent) {
 	p.Abandon(in)
 }
 
-// ConfirmOwnDelete detaches a synced record that a read did not find if the agent was deleting it,
-// and reports whether it was.
+// ConfirmOwnDelete handles a record that a read did not find, and reports whether the agent has an open delete for it. Once the
+// driver has returned the result of that delete, the function closes the write and marks the record as deleted in its shadow.
 func ConfirmOwnDelete(p *plan.FieldPlanner) bool {
 	in := p.Record(p.ID).Write
 	if in == nil || in.Kind != connectors.WriteDelete {
@@ -309,8 +324,9 @@ func ConfirmOwnDelete(p *plan.FieldPlanner) bool {
 	return true
 }
 
-// detachIfDeletedElsewhere detaches a synced record that a read did not find if another site has deleted
-// it, and reports whether it did. A record that was only hidden counts as restored when it is back.
+// detachIfDeletedElsewhere handles a synced record that a read did not find. If the shared record is deleted too, it marks the
+// local record as deleted in its shadow, and reports true. If the local record was only hidden, it counts as restored when it
+// comes back.
 func detachIfDeletedElsewhere(p *plan.FieldPlanner) bool {
 	life := p.Life(p.ID)
 	if life.IsZero() || !plan.IsDeleted(&life) || p.Pact.CheckFeedOp(&life.Op) != "" {
@@ -337,6 +353,7 @@ func EmitUndelete(p *plan.Planner, life *crdt.Register) {
 	p.Requeue()
 }
 
+// emitLive emits a lifecycle that says that the record is not deleted, on top of the version life. ok is false if the op is held.
 func emitLive(p *plan.Planner, life *crdt.Register, when plan.EditTime) (ok bool) {
 	return p.Overwrite(life, &plan.Op{
 		Key: p.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), Ahead: p.ClockAhead, When: when,
@@ -355,8 +372,9 @@ func DeleteCommentID(p *plan.Planner, life *crdt.Register) crdt.RecordID {
 	return p.EntryID(p.Shadow.Key, connectors.Comments, "deleted "+life.Op.ID().String())
 }
 
-// ConfirmMissing detaches a synced record that a read failed to return if the agent or another site has deleted it, and reports whether
-// it has. The hold of a restored record stays.
+// ConfirmMissing handles a synced record that a read has failed to return. It reports whether a delete by the agent or by another
+// site explains that, and then marks the record as deleted in its shadow. Another site's delete does not count while the record
+// is held because its system was restored from a backup.
 func ConfirmMissing(p *plan.FieldPlanner, fault *model.Fault) bool {
 	if ConfirmOwnDelete(p) {
 		return true

@@ -5,24 +5,22 @@
 //
 // # Creates
 //
-// The package creates local copies of shared records, and keeps a create whose outcome is unknown
-// from leaving two of them.
+// The package creates the local copies of shared records. It makes sure that a create whose outcome is unknown, as after a
+// timeout, does not leave two copies.
 //
-// [SyncRemoteRecord] plans and starts a create. A create
-// that is in doubt is retried only after a lookup or a listing shows that it did not happen. For each
-// unlinked record that is read, [FindOwnCreate] decides whether one of the agent's creates made it.
-// If an abandoned create takes effect after its retry, the duplicate is deleted or held.
-// [HoldOutOfScope] handles the records whose natural key belongs to a local record out of scope.
+// [SyncRemoteRecord] plans and starts a create. A create that is in doubt is retried only after a lookup or a listing shows
+// that it did not happen. For each unlinked record that is read, [FindOwnCreate] decides whether one of the agent's creates
+// made that record. If a create that was given up takes effect after its retry, the duplicate is deleted or held.
+// [HoldOutOfScope] handles a shared record whose natural key belongs to a local record that is out of scope.
 //
 // # Linked records
 //
-// The package handles deletions here and at
-// other sites, records that leave the scope or become restricted, and reads that show a restored
-// backup or a reused key.
+// The package handles a linked record that is deleted here or at another site, that leaves the scope, or that becomes
+// restricted. It also detects a read that shows a restored backup, or a key that another record has reused.
 //
-// The states and their transition table are in package shadow, whose comment has a diagram. The
-// functions of this package apply the triggers, and emit the ops and open the holds that go with
-// them:
+// The states of a linked record and their transition table are in package shadow, whose comment has a diagram. A trigger is
+// an event that changes the state. These functions apply the triggers, and also emit the ops and open the holds that go with
+// each trigger:
 //
 //	[ApplyRestriction]    OnRestricted, OnUnrestricted
 //	[CaptureDelete]       OnLocalDelete

@@ -11,6 +11,14 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file handles a linked record whose system has gone back in time, or has given its key to another record. For example,
+// after a help desk is restored from last night's backup, a ticket has yesterday's status again. Sending that status as an edit
+// would undo today's work at every site. [DetectRestore] holds such a record, and an operator then decides: approving the hold
+// shares the older state, and skipping it writes the pact's values again. The rules for the rows of a table are in
+// restore_row.go.
+//
+// [HoldReusedKey] handles a key that may name another record now, as after a table was truncated.
+
 // A RestoreResult is the outcome of [DetectRestore].
 type RestoreResult uint8
 
@@ -30,11 +38,11 @@ type RestoreInput struct {
 	KeyUsedBefore bool
 }
 
-// DetectRestore holds a record that is in an older state than at the last read, as after its system
-// was restored from a backup. The old values are not edits, and a write would be based on state that
-// no longer exists. The hold closes by itself if the record matches its shadow again, as it does
-// after a stale read from a replica. Of a row, only the changes that its database has missed are held.
-// Paused records are not checked.
+// DetectRestore holds a record that is in an older state than at the last read, as after its system was restored from a backup.
+// The old values are not edits, and a write would be based on state that no longer exists. The hold closes by itself if the
+// record matches its shadow again, as it does after a stale read from a replica.
+//
+// A row is not held as a whole: only the changes that its database has missed are held. Paused records are not checked.
 func DetectRestore(p *RestoreInput) RestoreResult {
 	if p.Shadow.State().IsPaused() {
 		return RestoreNone
@@ -47,7 +55,8 @@ func DetectRestore(p *RestoreInput) RestoreResult {
 		p.OpenHold(p.OutgoingHold(model.CodeReplaced, message))
 		return RestorePending
 	}
-	if p.Sys.Capabilities.PermanentKeys { // the hold may be older than that setting
+	// A system with permanent keys needs no such hold, but the hold may have been opened before the keys were declared permanent.
+	if p.Sys.Capabilities.PermanentKeys {
 		p.CloseHoldWithCode(p.Shadow.ID, model.CodeReplaced)
 	}
 	if p.Sys.Capabilities.Table {
@@ -75,8 +84,8 @@ func DetectRestore(p *RestoreInput) RestoreResult {
 	return RestoreNone
 }
 
-// forgetWrites drops the open and the suspended write of a record, because they concern a state that is gone. If
-// a write is in flight, it schedules another read instead and reports true.
+// forgetWrites drops the open write and the suspended write of a record, because they concern a state that is gone. If a write is
+// in flight, it schedules another read instead, and waiting is true.
 func forgetWrites(p *plan.Planner) (waiting bool) {
 	in := p.Record(p.ID).Write
 	if in != nil {
@@ -91,8 +100,8 @@ func forgetWrites(p *plan.Planner) (waiting bool) {
 	return false
 }
 
-// applyRestoreBrake holds a restored record, or accepts its state if an operator released it. held
-// is set if the record has the hold already.
+// applyRestoreBrake holds a restored record, or accepts its state if an operator has approved the hold. held is true if the
+// record has the hold already.
 func applyRestoreBrake(p *entries.Planner, held bool) RestoreResult {
 	approval := p.Record(p.ID).Holds.Approval("")
 	switch stopped := p.ApplyBrake(model.BrakeRestored, p.OutgoingHold("", "the system shows an older state of this record than before, as after a restored backup")); {
@@ -101,7 +110,8 @@ func applyRestoreBrake(p *entries.Planner, held bool) RestoreResult {
 	case stopped:
 		p.WaitUntil(p.Now+max(p.Sys.Capabilities.MaxStaleness, model.MinRetryDelay).Milliseconds(), "the read that showed an older state may have been stale")
 		return RestorePending
-	case entries.RelinkEntries(p, false): // keep the approval for the next batch
+	// More entry links remain to be repaired, so the approval is stored again for the next read.
+	case entries.RelinkEntries(p, false):
 		p.Decide(p.ID, approval)
 		return RestorePending
 	}
@@ -109,19 +119,20 @@ func applyRestoreBrake(p *entries.Planner, held bool) RestoreResult {
 	return RestoreAccepted
 }
 
-// isRestoreApproved reports whether an operator released a restored record. A later edit may hide the signs of the restore.
+// isRestoreApproved reports whether an operator has approved the older state of a restored record. The approval matters even if
+// the record no longer looks restored, because a later edit may hide the signs of the restore.
 func isRestoreApproved(p *plan.Planner) bool {
 	return p.Record(p.ID).Holds.Approval("").Approves(&model.Hold{Code: model.BrakeRestored.Code()})
 }
 
-// discardRestoredState resets the shadow of a restored record so that the pact's values overwrite
-// the local ones. more reports that this takes another read, because a write is in flight or
-// entries.RelinkEntries needs another batch.
+// discardRestoredState resets the shadow of a restored record, so that the pact's values overwrite the local values. more is true
+// if this takes another read, because a write is in flight or entries.RelinkEntries needs another batch.
 func discardRestoredState(p *RestoreInput) (more bool) {
 	if forgetWrites(p.Planner) || entries.RelinkEntries(p.Entries, true) {
 		return true
 	}
-	if p.Sys.Capabilities.Table && p.Shadow.State().IsDetached() { // the pact's delete then applies again
+	// A deleted row that is back counts as existing, so that the pact's delete is applied to it again.
+	if p.Sys.Capabilities.Table && p.Shadow.State().IsDetached() {
 		p.Transition(shadow.OnLocalUndelete)
 	}
 	plan.DiscardLocal(p.Fields)
@@ -142,14 +153,17 @@ func excuseRestoreTime(p *plan.Planner) {
 	}
 }
 
-// HoldReusedKey holds a linked record whose connectors.Record.KeySpace has changed, which means
-// that its key may name another record now. It does not if the natural key, all mapped fields or most other
-// records are unchanged, unless items are missing. It reports whether the record is held. A primary key does not count
-// as such a natural key, because its table has a key space only if the database generates the key.
+// HoldReusedKey handles a linked record whose connectors.Record.KeySpace has changed, which means that its key may name another
+// record now. For example, a table was truncated, and its IDs start at 1 again. It reports whether the read must not be synced,
+// because the record is held or loses its link.
+//
+// The record syncs as usual if its natural key is unchanged, if all its mapped fields are unchanged, or if most other records
+// have kept their keys. It is held in any case if it has lost items, such as the lines of an order. An unchanged primary key
+// proves nothing, because a table has a key space only if the database generates its keys.
 func HoldReusedKey(p *plan.Planner) bool {
 	held := p.HoldCode(p.Shadow.ID) == model.CodeKeyReused
 	if p.Rec.Deleted {
-		return held // the deleted record may be the other one
+		return held // the deleted record may be the record that has reused the key
 	}
 	// While a restored table is compared, DetectRestore explains a changed row.
 	changed := !isComparing(p) && p.Shadow.KeySpace != "" && p.Rec.KeySpace != "" && p.Shadow.KeySpace != p.Rec.KeySpace
@@ -158,12 +172,13 @@ func HoldReusedKey(p *plan.Planner) bool {
 			"load them again, or retry to remove them everywhere, or unlink it if it is another record"))
 		return true
 	}
-	if changed && !p.Rec.KeysKept && p.Pact.PrimaryKey && p.Shadow.State() == shadow.Synced && plan.DiffersFromShadow(p.Context) {
-		// The new row is then held like any other whose key is taken, and the old row is created again once its key is free.
+	mayBeReused := changed && !p.Rec.KeysKept
+	if mayBeReused && p.Pact.PrimaryKey && p.Shadow.State() == shadow.Synced && plan.DiffersFromShadow(p.Context) {
+		// The new row is then held like any row whose primary key is taken. The old row is created again once its key is free.
 		releaseRow(p, "the table was truncated, and another row has the primary key")
 		return true
 	}
-	if changed && !p.Rec.KeysKept && !sameNaturalKey(p) && plan.DiffersFromShadow(p.Context) {
+	if mayBeReused && !sameNaturalKey(p) && plan.DiffersFromShadow(p.Context) {
 		p.OpenHold(p.OutgoingHold(model.CodeKeyReused, "this key may have been reused, as after a table was truncated, and it has other values now; "+
 			"retry if it is the same record, or else unlink it"))
 		return true
@@ -187,8 +202,7 @@ func lostItems(p *plan.Planner) bool {
 	})
 }
 
-// sameNaturalKey reports whether the pact has a natural key and the record has the same one as its
-// shadow.
+// sameNaturalKey reports whether the pact has a natural key, and the record's natural key is the same as in its shadow.
 func sameNaturalKey(p *plan.Planner) bool {
 	return len(p.Pact.Key) > 0 && !slices.ContainsFunc(p.Pact.Key, func(f crdt.Field) bool {
 		observed, complete := p.Observed(f)

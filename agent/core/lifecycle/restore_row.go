@@ -10,6 +10,14 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file handles the rows of a database that has gone back in time, after a failover to a lagging replica or a restore from a
+// backup. Such a database has missed some inserts, updates and deletes that were already synced. Users may also have written to
+// it since. The two must be told apart: a missed change is held and can be written again, while a later write is an ordinary
+// edit. It starts at detectRestoredRow.
+//
+// The database's mark shows which changes it has missed; see plan.Rollback. When the agent notices that a table has gone back, it
+// compares all rows with their shadows, and then decides on all missed changes together.
+
 // The messages of the holds of missed changes.
 const (
 	missedInsert   = "the database went back in time, and lacks this row"
@@ -20,7 +28,8 @@ const (
 )
 
 // detectRestoredRow is [DetectRestore] for a row. It holds the changes that the database has missed, and lets every later write
-// pass as an edit. While the table is being compared, the holds are quiet; waits.AdvanceRestoreCheck then decides on all of them.
+// pass as an edit. While the table is being compared, the holds are quiet. Afterward, waits.AdvanceRestoreCheck decides on all of
+// the holds.
 func detectRestoredRow(p *RestoreInput) RestoreResult {
 	holds := &p.Record(p.ID).Holds
 	isRestored := func(code string) bool { return code == model.BrakeRestored.Code() }
@@ -58,15 +67,20 @@ func isBackAfterOwnDelete(p *plan.Planner) bool {
 // restoredRow is a row of a table that may have gone back in time.
 type restoredRow struct {
 	*RestoreInput
+	// rollback says how far the table has gone back. It is zero if that is unknown.
 	rollback plan.Rollback
-	// suspect means that any of the row's values may be old, and not only those that are held. marked means that the same is true of
-	// the row's existence.
-	suspect, marked bool
-	deleted         bool  // the shared record is deleted
-	lifeMillis      int64 // when the shared record was created or deleted
+	// suspect is true if any value of the row may be old. Otherwise only the fields that are held already may be old.
+	suspect bool
+	// marked is true if the database may have missed the row's insert or delete.
+	marked bool
+	// deleted is true if the shared record is deleted.
+	deleted bool
+	// lifeMillis is when the shared record was created or deleted.
+	lifeMillis int64
 }
 
-// mayBeLoading reports whether a dump may still be loading, because the table has been replaced and its mark has not.
+// mayBeLoading reports whether a dump may still be loading into the database: the table is being compared, but the mark does not
+// show how far it has gone back.
 func (r *restoredRow) mayBeLoading() bool { return isComparing(r.Planner) && !r.rollback.IsKnown() }
 
 // keptExistence reports whether the database is known to have seen the row's last insert or delete that was synced.
@@ -77,7 +91,8 @@ func (r *restoredRow) keptExistence() bool {
 	return !r.marked || r.rollback.HasKeptExistence(r.Shadow)
 }
 
-// checkMissing handles a row that does not exist: its insert was missed, or a user has deleted it since.
+// checkMissing handles a linked row that the database lacks. Either the database has missed the row's insert, or a user has
+// deleted the row since.
 func (r *restoredRow) checkMissing() RestoreResult {
 	p := r.RestoreInput
 	for _, f := range p.Sys.Binding.Fields() {
@@ -92,7 +107,8 @@ func (r *restoredRow) checkMissing() RestoreResult {
 	editedElsewhere := slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool {
 		return p.Sys.Binding.Receives(f) && p.Shadow.Field(f).Observed != "" && plan.IsSuperseded(p.Fields, f)
 	})
-	// Sharing the row's absence would undo an edit of the other side.
+	// The row is created again if that is the decision on its hold. If another side has edited the row, it needs no decision,
+	// because sharing the row's absence would undo that edit.
 	if r.isRejected("") || editedElsewhere && p.Sys.Creates() && !r.mayBeLoading() {
 		recreateRow(p.Planner)
 		return RestorePending
@@ -103,12 +119,14 @@ func (r *restoredRow) checkMissing() RestoreResult {
 	return r.holdRow(missedInsert, !p.Sys.Creates() || r.rollback.NeedsQuestion(r.lifeMillis))
 }
 
-// checkUndeleted handles a row whose record is deleted: its delete was missed, or a user has inserted or changed it since.
+// checkUndeleted handles a row that exists although its shared record is deleted. Either the database has missed the delete, or a
+// user has inserted or changed the row since.
 func (r *restoredRow) checkUndeleted() RestoreResult {
 	p, fields := r.RestoreInput, r.Sys.Binding.Fields()
 	writtenSince := slices.ContainsFunc(fields, func(f crdt.Field) bool {
 		cause := plan.ExplainField(p.Fields, r.rollback, f).Cause
-		return cause == plan.CauseRewritten || cause == plan.CauseNone && r.rollback.IsKnown() && !plan.IsRowHeldAsMissed(p.Fields) && plan.HasNewValue(p.Fields, f)
+		missedNothing := cause == plan.CauseNone && r.rollback.IsKnown() && !plan.IsRowHeldAsMissed(p.Fields)
+		return cause == plan.CauseRewritten || missedNothing && plan.HasNewValue(p.Fields, f)
 	})
 	if writtenSince || p.Shadow.State().IsDetached() && r.keptExistence() {
 		r.closeRowHold()
@@ -128,16 +146,19 @@ func (r *restoredRow) checkUndeleted() RestoreResult {
 	return r.holdRow(missedDelete, r.rollback.NeedsQuestion(r.lifeMillis))
 }
 
-// checkPresent handles a row that exists, as its shadow says.
+// checkPresent handles a row that exists, as its shadow says, and checks each of its fields. If the database has missed the row's
+// insert and the row has values that were never seen, it is a different row with the same primary key, and loses the link.
 func (r *restoredRow) checkPresent() RestoreResult {
 	p, fields := r.RestoreInput, r.Sys.Binding.Fields()
 	insertMissed := r.rollback.IsKnown() && r.rollback.HasMissed(plan.Existence(p.Shadow).Mark)
-	if insertMissed && p.KeyUsedBefore && !plan.IsRowHeldAsMissed(p.Fields) { // this may be the earlier row, whose values are forgotten
+	// This may be an earlier row with the same key, whose values the agent has forgotten. It is treated as if the mark were
+	// unknown.
+	if insertMissed && p.KeyUsedBefore && !plan.IsRowHeldAsMissed(p.Fields) {
 		insertMissed, r.rollback = false, plan.Rollback{}
 	}
 	insertMissed = insertMissed || plan.IsRowHeldAsMissed(p.Fields) && !r.mayBeLoading()
 	if insertMissed && !r.deleted && slices.ContainsFunc(fields, func(f crdt.Field) bool { return plan.HasNewValue(p.Fields, f) }) {
-		// The new row is then held like any other whose key is taken, and the lost row is created again once its key is free.
+		// The new row is then held like any row whose primary key is taken. The lost row is created again once its key is free.
 		releaseRow(p.Planner, "the database has lost the row, and another row has its primary key")
 		return RestorePending
 	}
@@ -156,11 +177,14 @@ func (r *restoredRow) checkPresent() RestoreResult {
 	return RestoreNone
 }
 
-// checkField holds, rewrites or rebases a field that has missed a change.
+// checkField handles a field for which the database may have missed a change. A value that a user has written since counts as an
+// edit. An old value is held until there is a decision. It is overwritten with the pact's value if that is the decision, or if
+// the pact has a newer change anyway.
 func (r *restoredRow) checkField(f crdt.Field) {
 	p := r.RestoreInput
 	held, approved := plan.IsHeldAsMissed(p.Fields, f), p.Record(p.ID).Holds.Approval(f).Approves(&model.Hold{Code: model.BrakeRestored.Code()})
-	obsolete := r.deleted || p.Sys.Binding.Receives(f) && plan.IsSuperseded(p.Fields, f) // sharing the old value would undo a newer change
+	// The field's old value is obsolete if sharing it would undo a newer change.
+	obsolete := r.deleted || p.Sys.Binding.Receives(f) && plan.IsSuperseded(p.Fields, f)
 	if approved {
 		if p.DropApproval(p.ID, f); obsolete && !plan.HasNewValue(p.Fields, f) {
 			plan.WriteMissedAgain(p.Fields, f, false)
@@ -190,6 +214,7 @@ func (r *restoredRow) checkField(f crdt.Field) {
 	}
 }
 
+// holdField holds a field that has, or may have, the value from before a missed change.
 func (r *restoredRow) holdField(f crdt.Field, found plan.Finding) {
 	message := missedUpdate
 	if found.Cause == plan.CauseUnknown {
@@ -199,13 +224,13 @@ func (r *restoredRow) holdField(f crdt.Field, found plan.Finding) {
 	r.hold(f, message, found.Cause == plan.CauseUnknown || !r.Sys.Binding.Receives(f) || r.rollback.NeedsQuestion(found.SyncedMillis))
 }
 
-// isCertain reports whether the value of a held field is known to be an old one.
+// isCertain reports whether a held field is known to have an old value, as opposed to a value that may have been written since.
 func (r *restoredRow) isCertain(f crdt.Field) bool {
 	h, _ := r.Hold(r.ID, f)
 	return h.Message == missedUpdate
 }
 
-// holdRow holds a missed insert or delete, unless an operator has approved the row's present state.
+// holdRow holds a missed insert or delete, unless an operator has approved the row's present state. ask is passed on to hold.
 func (r *restoredRow) holdRow(message string, ask bool) RestoreResult {
 	if isRestoreApproved(r.Planner) {
 		r.DropApproval(r.ID, "")
@@ -217,7 +242,8 @@ func (r *restoredRow) holdRow(message string, ask bool) RestoreResult {
 	return RestorePending
 }
 
-// hold opens the hold of a missed change. ask means that no missed change may be written again before an operator has decided.
+// hold opens the hold of a missed change of the field f, or of the whole row if f is "". If ask is true, none of the table's
+// missed changes is written again before an operator has decided.
 func (r *restoredRow) hold(f crdt.Field, message string, ask bool) {
 	h := r.OutgoingHold(model.BrakeRestored.Code(), message)
 	h.Field, h.Quiet = f, isComparing(r.Planner)
@@ -229,12 +255,14 @@ func (r *restoredRow) hold(f crdt.Field, message string, ask bool) {
 	}
 }
 
-// isRejected reports whether the decision on a held row or field is to write the missed change again.
+// isRejected reports whether the hold of the field f, or of the row if f is "", was skipped. That is the decision to reject the
+// database's state, and to write the missed change again.
 func (r *restoredRow) isRejected(f crdt.Field) bool {
 	h, _ := r.Hold(r.ID, f)
 	return h.Code == model.BrakeRestored.Code() && r.IsSkipped(&h)
 }
 
+// closeRowHold closes the hold of a missed insert or delete, and drops its approval.
 func (r *restoredRow) closeRowHold() {
 	if r.CloseHoldWithCode(r.ID, model.BrakeRestored.Code()); isRestoreApproved(r.Planner) {
 		r.DropApproval(r.ID, "")
@@ -247,26 +275,31 @@ func showsOpenWrite(p *plan.Planner, f crdt.Field) bool {
 	return in != nil && in.Fields.Has(f) && len(model.ChangedValues(in.Fields.Get(f).Writes, p.Rec.Fields)) == 0
 }
 
-// lacksOpenWrite reports whether the open update may have been lost, so that confirming it would take an old value for an edit.
+// lacksOpenWrite reports whether the database may have lost the agent's open update. Confirming such an update would take an old
+// value for an edit.
 func lacksOpenWrite(p *plan.Planner) bool {
 	in := p.OpenWrite()
 	return in != nil && in.Kind == connectors.WriteUpdate && slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool {
 		if !in.Fields.Has(f) || showsOpenWrite(p, f) {
 			return false
 		}
-		if in.State == plan.IntentDone { // the table may have stored the value in another form
+		// A different value alone proves nothing, because the table may have stored the written value in another form.
+		if in.State == plan.IntentDone {
 			return in.Receipt.Revision != p.Rec.Revision
 		}
-		return !model.IsCounter(p.Pact, f) && !p.Shadow.Field(f).Observed.Matches(p.Rec.Fields, p.Locals(f)) // a delta is repeated instead
+		// A counter does not count here, because its delta is repeated instead.
+		return !model.IsCounter(p.Pact, f) && !p.Shadow.Field(f).Observed.Matches(p.Rec.Fields, p.Locals(f))
 	})
 }
 
-// releaseRow ends the link of a row that the database has lost, and reports whether it did. See [plan.Unlink] for reason.
+// releaseRow ends the link of a row that the database has lost. released is false if that must wait for a write in flight. If
+// reason is not "", it is added to the journal, and the row with that key is read again.
 func releaseRow(p *plan.Planner, reason string) (released bool) {
 	if forgetWrites(p) {
 		return false
 	}
-	p.SetUnshared(p.Key(""), false) // a read that missed the row has set that, which prevents creates
+	// An earlier read that did not find the row has marked it as unshared, which would keep it from being created again.
+	p.SetUnshared(p.Key(""), false)
 	p.Do(plan.DropTombstone{Key: p.Shadow.Key})
 	p.Do(plan.Unlink{Record: p.ID, Reason: reason})
 	return true
@@ -279,7 +312,8 @@ func recreateRow(p *plan.Planner) {
 	}
 }
 
-// NoteRowInserted stores the mark of a row that is read for the first time since its insert.
+// NoteRowInserted stores the database's mark in the shadow of a row that is read for the first time since its insert. After a
+// failover, that mark shows whether the database has missed the insert.
 func NoteRowInserted(p *plan.FieldPlanner) {
 	if p.Sys.Capabilities.Table && (p.Shadow.Existence == "" || p.Shadow.State().IsDetached()) {
 		plan.NoteExistence(p)

@@ -7,10 +7,12 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 )
 
-// A restricted record (connectors.Record.Restricted) is not synced unless the binding
-// opts in. A linked one is paused in both directions: its shadow stays as it was, and
-// the partners' ops wait in the local feed. When the restriction is lifted, the edits of both
-// sides merge as they do after an outage. The partners learn only that they must create no further copy.
+// This file handles restricted records (connectors.Record.Restricted), such as a private issue. A restricted record is not synced
+// unless the binding opts in.
+//
+// A linked record that becomes restricted is paused in both directions: its shadow stays as it was, and the partners' ops wait in
+// the local feed. When the restriction is lifted, the edits of both sides merge as they do after an outage. The partners learn
+// only that they must create no further copy.
 
 // HoldRestrictedUnlinked opens a quiet hold that explains why a record in scope is not shared.
 func HoldRestrictedUnlinked(p *plan.Planner) {
@@ -31,14 +33,15 @@ func CloseRestrictedUnlinked(p *plan.Planner) {
 	p.CloseHoldWithCode(p.LocalID(), model.CodeRestricted)
 }
 
-// ApplyRestriction pauses a linked record that is restricted, or resumes one that no longer is. It
+// ApplyRestriction pauses a linked record that has become restricted, or resumes a record whose restriction was lifted. It
 // reports whether the restriction forbids syncing this read.
 func ApplyRestriction(p *plan.Planner) (restricted bool) {
 	state := p.Shadow.State()
 	switch {
 	case !p.IsRestricted() && !state.IsRestricted():
 		return false
-	case state.IsPaused() && !state.IsRestricted(): // it is not synced anyway, and cannot resume while it is restricted
+	// The record is paused for another reason, so it is not synced anyway. It cannot resume while it is restricted.
+	case state.IsPaused() && !state.IsRestricted():
 		if !p.Rec.Deleted {
 			plan.SaveRevisionOnly(p)
 		}
@@ -53,6 +56,7 @@ func ApplyRestriction(p *plan.Planner) (restricted bool) {
 	return true
 }
 
+// pauseRestricted pauses a restricted record, puts its open write aside, and opens its hold.
 func pauseRestricted(p *plan.Planner) {
 	plan.SaveRevisionOnly(p)
 	p.Transition(shadow.OnRestricted)
@@ -61,15 +65,15 @@ func pauseRestricted(p *plan.Planner) {
 		return
 	}
 	in := p.OpenWrite()
-	if in != nil && !in.AwaitsDriver() { // confirming a write can emit the record's current values
+	// The open write is suspended, because confirming it could emit the record's current values.
+	if in != nil && !in.AwaitsDriver() {
 		p.SuspendWrite(in)
 	}
 	if p.HoldCode(p.Shadow.ID) == model.BrakeRestored.Code() {
-		return // a later read could not detect the restore again
+		return // the hold of a restore must stay, because a later read could not detect the restore again
 	}
-	// Unlike the hold of a record that was never shared, this one alerts, because the partners'
-	// edits wait. A system that restricts new records by default would otherwise stop every copy
-	// unnoticed.
+	// This hold alerts, unlike the hold of a record that was never shared, because the partners' edits are waiting. A system that
+	// restricts new records by default would otherwise stop every copy unnoticed.
 	p.OpenHold(p.OutgoingHold(model.CodeRestricted, "the record is restricted in its system; nothing is sent or received "+
 		"until the restriction is lifted or the rules share restricted records too"))
 }

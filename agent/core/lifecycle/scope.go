@@ -12,6 +12,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file pauses a linked record that leaves the binding's scope, and resumes it when it comes back. For example, a user
+// removes the label by which a ticket is shared, and later adds the label again. The gate (plan.Admit) decides whether a record
+// may be shared. [AdmitLinked] asks the gate, and [UpdateScope] acts on the answer.
+
 // A ScopeResult is the outcome of [UpdateScope].
 type ScopeResult uint8
 
@@ -22,11 +26,15 @@ const (
 	Reentered                    // like Included, but the record was out of scope until this read
 )
 
-// AdmitLinked passes a linked record through the gate. It ends the exemption of a record that matches,
-// and of a user's copy that a lookup took for the result of a create.
+// AdmitLinked passes a linked record through the gate, and ends the record's exemption if that no longer applies.
+//
+// A record that the agent created, or that an operator linked, is exempt: it syncs although it does not match the binding. The
+// exemption ends when the record first matches. It also ends if a lookup took the record for the result of a create, but a user
+// has made it, for example by cloning a ticket together with its correlation key.
 func AdmitLinked(p *plan.Planner) plan.Admission {
 	sh, by, in := p.Shadow, p.Rec.CreatedBy, p.OpenWrite()
-	copied := in != nil && in.Kind == connectors.WriteCreate && in.Receipt.Key == "" && !by.Self && by != connectors.Actor{}
+	createUnanswered := in != nil && in.Kind == connectors.WriteCreate && in.Receipt.Key == ""
+	copied := createUnanswered && !by.Self && by != connectors.Actor{}
 	a := plan.Admit(p.Context, plan.Claim{Linked: !copied && !sh.State().IsOutOfScope(), Exempt: sh.Exempt && !copied})
 	if sh.Exempt && (a.Matches || copied) {
 		p.EditShadow().Exempt = false
@@ -34,9 +42,9 @@ func AdmitLinked(p *plan.Planner) plan.Admission {
 	return a
 }
 
-// UpdateScope pauses or resumes a local record that exists and is not restricted. A record is
-// paused while the gate does not admit it, and from the time that the delete policy was applied to it
-// until it is undeleted. a is the result of [AdmitLinked], and in is the open write, or nil.
+// UpdateScope pauses or resumes a local record that exists and is not restricted. A record is paused while the gate does not
+// admit it. A record that another side has deleted, and that on_delete has kept here, is paused until it is undeleted. a is the
+// result of [AdmitLinked], and in is the open write, or nil.
 func UpdateScope(p *plan.FieldPlanner, a plan.Admission, in *plan.Intent) ScopeResult {
 	wasPaused := p.Shadow.State().IsPaused()
 	if p.Shadow.State().IsDeletedElsewhere() {
@@ -64,13 +72,16 @@ func UpdateScope(p *plan.FieldPlanner, a plan.Admission, in *plan.Intent) ScopeR
 		return Excluded // confirm the open write first, and emit nothing meanwhile
 	case !wasPaused:
 		if plan.CaptureUnsubscribes(p) {
-			return Excluded // pausing would close its hold
+			// A contact's unsubscribe must be sent even if it takes the contact out of scope. It is still held or debounced, and
+			// pausing the record would close its hold.
+			return Excluded
 		}
 	}
 	leaveScope(p.Planner, a)
 	return Excluded
 }
 
+// leaveScope pauses a record that the gate no longer admits, and tells the other sites that the record is no longer synced here.
 func leaveScope(p *plan.Planner, a plan.Admission) {
 	plan.SaveRevisionOnly(p)
 	p.Note("", journal.LeftScope, crdt.OpID{}, "")
@@ -106,9 +117,11 @@ func describeClaim(p *plan.Planner) string {
 	return "Entente created it for an earlier sync, so it may be a former partner's" + remedy
 }
 
-// pause applies OnLeftScope or OnRemoteDelete, and closes the record's holds. They are opened again
-// on resuming if they still apply. The hold of an ambiguous counter cannot be rediscovered, and stays
-// while the record is out of scope: the difference would be taken for a delta.
+// pause applies the trigger OnLeftScope or OnRemoteDelete, and closes the record's holds. The holds that still apply are opened
+// again when the record resumes.
+//
+// The hold of an ambiguous counter is an exception, and stays while the record is out of scope. The agent could not find its
+// cause again, and would take the counter's difference for a user's change.
 func pause(p *plan.Planner, trigger shadow.Trigger) {
 	p.Transition(trigger)
 	for _, h := range syncHolds(p) {
@@ -121,7 +134,8 @@ func pause(p *plan.Planner, trigger shadow.Trigger) {
 		p.CloseHold(p.ID, h.Field)
 	}
 	p.DropApproval(p.ID, "")
-	if trigger == shadow.OnRemoteDelete { // nothing else shows a rebuilt store that the row was kept
+	// The link register must exist, because nothing else would show a rebuilt store that the row was kept.
+	if trigger == shadow.OnRemoteDelete {
 		p.Do(plan.EnsureLink)
 	}
 	p.Do(plan.StopSyncing)
@@ -134,7 +148,8 @@ func resume(p *plan.Planner, trigger shadow.Trigger) {
 	p.Do(plan.ResumeSyncing)
 }
 
-// syncHolds returns the holds of the linked record and of its fields, without those that only report something.
+// syncHolds returns the holds of the linked record and of its synced fields. It leaves out the holds on other registers, which
+// only report something.
 func syncHolds(p *plan.Planner) []*model.Hold {
 	return lists.Without(p.Record(p.ID).Holds.Open, func(h *model.Hold) bool {
 		return h.Field != "" && !p.Shadow.Fields.Has(h.Field) && !slices.Contains(p.Sys.Binding.Fields(), h.Field)

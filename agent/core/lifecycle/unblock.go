@@ -15,10 +15,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A deleted row may block the writes that its own delete waits for, by a unique value or by a foreign key. The agent
-// then updates the row first. That update is never sent, and is undone if the row is restored.
+// This file breaks deadlocks between the delete of a row and other writes. For example, another side has replaced a customer with
+// a new customer that has the same e-mail address, and has moved the orders over. The old row cannot be deleted while the orders
+// refer to it. The orders cannot move until the new row exists, and the new row cannot be created while the old row has the
+// address. Two deleted rows that refer to each other block each other too.
+//
+// The agent then updates the row before it deletes it, to free the unique value or to clear the foreign key. That update is never
+// sent, and is undone if the row is restored.
 
-// planUnblocking returns the update that must precede the next attempt to delete the row in rc, if any.
+// planUnblocking returns the local values to write before the next attempt to delete the row p.Rec. The result is empty if no
+// update is needed, or if the system has no conditional writes.
 func planUnblocking(p *plan.Planner, d *plan.RemoteDeletion) map[string]value.Value {
 	writes := map[string]value.Value{}
 	if !p.Sys.Capabilities.Conditional {
@@ -28,10 +34,12 @@ func planUnblocking(p *plan.Planner, d *plan.RemoteDeletion) map[string]value.Va
 	for _, constraint := range d.Claimed {
 		maps.Copy(writes, freeUniqueValue(p, constraint, uint64(p.Self.NextIntent)))
 	}
-	if p.Attempts%2 == 0 { // a system that rejects the update must still get the delete
+	// Foreign keys are cleared only in every second attempt, so that a system that rejects the update still gets the delete.
+	if p.Attempts%2 == 0 {
 		return writes
 	}
-	for _, name := range d.DeadTargets { // such a target may refer to this row
+	// The target of each of these foreign keys is deleted too, and may in turn refer to this row.
+	for _, name := range d.DeadTargets {
 		if f, _ := p.Pact.Field(name); p.Pact.Precedes(f.To) || !isNullable(f) || !mayOverwrite(p, f) {
 			continue
 		}
@@ -44,7 +52,9 @@ func planUnblocking(p *plan.Planner, d *plan.RemoteDeletion) map[string]value.Va
 
 func isNullable(f *pact.Field) bool { return !f.Required && (f.Column == nil || !f.Column.NotNull) }
 
-// mayOverwrite reports whether f can be changed without changing other rows, as ON UPDATE CASCADE would.
+// mayOverwrite reports whether the agent may put a temporary value into the field f. The binding must receive the field, and the
+// field must be neither a part of the key nor computed. It must not be the target of a foreign key either, because ON UPDATE
+// CASCADE would change other rows.
 func mayOverwrite(p *plan.Planner, f *pact.Field) bool {
 	for _, view := range p.Pact.Whole().Views() {
 		if view.Table != nil && slices.ContainsFunc(view.Table.ForeignKeys, func(k pact.ForeignKey) bool {
@@ -56,11 +66,12 @@ func mayOverwrite(p *plan.Planner, f *pact.Field) bool {
 	return p.Sys.Binding.Receives(f.Name) && !slices.Contains(p.Pact.Key, f.Name) && (f.Column == nil || f.Column.Generate != "computed")
 }
 
-// freeUniqueValue returns the local values that change one field of a unique constraint, or nil if none can change.
-// Each seed gives another result, because the system may reject any.
+// freeUniqueValue returns the local values that change one field of a unique constraint, or nil if no field can change. It
+// prefers null to a made-up value. Each seed gives another made-up value, because the system may reject any particular value.
 func freeUniqueValue(p *plan.Planner, constraint []crdt.Field, seed uint64) map[string]value.Value {
 	b := p.Sys.Binding
-	for _, name := range slices.Backward(constraint) { // the first fields tend to name a group, such as a tenant
+	// The last field is tried first, because the first fields tend to name a group, such as a tenant.
+	for _, name := range slices.Backward(constraint) {
 		f, ok := p.Pact.Field(name)
 		if !ok || !mayOverwrite(p, f) {
 			continue
@@ -125,11 +136,13 @@ func scramble(text string, noise uint64) string {
 	}, text)
 }
 
-// adoptUnblocking keeps the effects of the update in from counting as edits, and reports whether the read shows it.
-// The fields lose their versions, so that a restore writes the pact's values.
+// adoptUnblocking takes the effects of the update in into the shadow, so that they do not count as edits. The changed fields lose
+// their versions, so that the pact's values are written if the row is restored. applied is true if the read shows the update, or
+// if the system has reported its success.
 func adoptUnblocking(p *plan.Planner, in *plan.Intent) (applied bool) {
 	writes := in.Fields.Get(crdt.FieldLifecycle).Writes
-	untouched := in.State == plan.IntentDone && in.Receipt.Revision == p.Rec.Revision // any change is an effect of the update
+	// If nobody has touched the row since the update, every change is an effect of the update.
+	untouched := in.State == plan.IntentDone && in.Receipt.Revision == p.Rec.Revision
 	for _, f := range p.Sys.Binding.Fields() {
 		locals := p.Locals(f)
 		observed, complete := model.TupleOf(p.Rec.Fields, locals)
