@@ -14,18 +14,30 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file finds edited and deleted comments in a system whose listing does not report them. If a user deletes a comment with a
+// password there, the ticket does not appear as changed. The agent therefore reads a few linked records again after a poll, which
+// is called a recheck. A recheck has two batches: records that shared something recently, and all linked records in turn.
+
 const (
-	recheckPaceMillis = 5000 // the least time between two rechecks of a system
-	maxRecheckBatch   = 10   // the records of one half, if one call reads several
-	maxRecheckCalls   = 4    // the calls of one half, if polls are far apart
-	maxRecheckSkips   = 64   // the linked records that one recheck inspects
-	rereadPaceMillis  = 2000 // the time for each record, if new entries are not listed either
-	maxRereadBatch    = 30   // the records of one recheck in that case
+	// recheckPaceMillis is the least time between two rechecks of a system.
+	recheckPaceMillis = 5000
+	// maxRecheckBatch limits the records of each batch, in a system that reads several records in one call.
+	maxRecheckBatch = 10
+	// maxRecheckCalls limits how far a batch grows because the polls are far apart.
+	maxRecheckCalls = 4
+	// maxRecheckSkips limits the linked records that one recheck inspects to fill the second batch.
+	maxRecheckSkips = 64
+	// rereadPaceMillis applies to a system that does not list new entries either. The second batch then has one record for each
+	// such interval since the last recheck.
+	rereadPaceMillis = 2000
+	// maxRereadBatch limits the second batch in such a system.
+	maxRereadBatch = 30
 )
 
-// Recheck runs after a poll. In a system that does not list changes of entries, it queues reads of a few
-// records whose content was shared. Half of them go to the records that last shared something, because
-// most withdrawals come soon, and half to all others in turn. The reads have the sweep's priority.
+// Recheck runs after a poll. In a system that does not list changes of entries, it queues reads of a few records whose content
+// was shared. Half of the reads go to the records that last shared something, because users mostly take a comment back soon after
+// posting it. The other half goes to the linked records in turn. The reads have the sweep's priority.
+//
 // If the system does not even list new entries, every linked record has its turn, and the turns come faster.
 func Recheck(t *txn.Txn, system string) error {
 	sys := t.Config.Systems[system]
@@ -58,8 +70,9 @@ func Recheck(t *txn.Txn, system string) error {
 	return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.Recheck = state })
 }
 
-// recheckLinked queues up to n of the records after a key, and returns where to continue. It waits for
-// its last read, so that it builds no backlog in a system that is paused or out of quota.
+// recheckLinked queues reads of up to n linked records whose keys follow the key after. It returns the key after which the next
+// recheck continues, or "" to start over. It queues nothing while the last read of the previous recheck is still waiting, so that
+// it builds no backlog in a system that is paused or out of quota.
 func recheckLinked(t *txn.Txn, system string, after connectors.Key, n int) (string, error) {
 	last, queued, err := waits.LoadWork(t, system, model.KeyItem(after))
 	if err != nil || queued && last.Cause == model.CauseSweep && last.Attempts == 0 {
@@ -84,8 +97,9 @@ func recheckLinked(t *txn.Txn, system string, after connectors.Key, n int) (stri
 	return "", nil
 }
 
-// recheckRecord queues a read of a record that came from this system, has a shared original, or has content
-// that a user should remove, or of any linked record that may have an unlisted entry. It reports whether it did.
+// recheckRecord queues a read of a linked record if the record needs rechecks, and reports whether it queued a read. A record
+// needs rechecks if it came from this system, if it has the original of a shared entry, or if it has withdrawn content that a
+// user should remove. In a system that does not list new entries, every linked record needs them.
 func recheckRecord(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	if queued, err := waits.ReadPending(t.Tx, system, key); err != nil || queued {
 		return false, err

@@ -1,5 +1,10 @@
-// Package transfers schedules the reads that a record's own read does not cover: the contents of its files, and its entries
-// in a system that does not list their changes.
+// Package transfers schedules the reads that the ordinary read of a record does not cover. It transfers the contents of attached
+// files, and it rereads records in a system that does not list changes of comments; see [Recheck].
+//
+// There are two kinds of transfer. A local file is read to compute its sum, the SHA-256 that its shared entry includes. A file
+// from another system is fetched before its copy is written. Package entries queues both kinds, [ScheduleTransfers] starts them,
+// and [HandleAttachmentRead] and [HandleAttachmentFetched] take their results. [LocateAttachment] decides which local files a
+// partner may fetch.
 //
 // Within agent, it may import store/..., effect, entries, event, links, model, pipeline, plan, txn and waits.
 package transfers
@@ -58,6 +63,8 @@ func ScheduleTransfers(t *txn.Txn, system string) error {
 	return nil
 }
 
+// startTransfer asks the driver to perform the queued transfer it, or removes the transfer from the queue if it is no longer
+// needed. rule is the binding's rule for attachments, or nil.
 func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it model.Item) error {
 	queueName := table.TransferQueue(system)
 	state, _, err := waits.LoadWork(t, queueName, it)
@@ -78,7 +85,8 @@ func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it mode
 	return waits.StartRead(t, queueName, it, &state)
 }
 
-// closeTransferHold closes the hold of a failed transfer, which has succeeded now or is no longer needed.
+// closeTransferHold closes the hold that an earlier failure of a transfer has opened. The transfer has now succeeded, or is no
+// longer needed.
 func closeTransferHold(t *txn.Txn, system string, it model.Item) error {
 	if it.Kind != model.ItemReadFile {
 		return waits.CloseHoldWithCode(t, system, crdt.RecordID([]byte(it.Name[16:])), model.CodeFileUnavailable)
@@ -105,6 +113,7 @@ func transferEffect(t *txn.Txn, system string, rule model.CollectionRule, it mod
 		}
 		return effect.ReadAttachment{Pact: t.PactOf(system).Name, Record: id, System: system, Key: key, Attachment: name.Text(1), BytesMax: rule.BytesMax()}, nil
 	}
+	// The name of a fetch is the ID of the record, followed by the ID of the file's entry.
 	parent, child := crdt.RecordID([]byte(it.Name[:16])), crdt.RecordID([]byte(it.Name[16:]))
 	view := t.PactOf(system)
 	file, ok, err := loadFile(t, system, rule, parent, child)
@@ -118,9 +127,10 @@ func transferEffect(t *txn.Txn, system string, rule model.CollectionRule, it mod
 	}, nil
 }
 
-// HandleAttachmentRead stores the sum of a local attachment, and enqueues its record so that the
-// entry is emitted. After a failure it opens a hold with the cause. The hold needs action at once, unless the system is
-// down or the user's own size limit excludes the file.
+// HandleAttachmentRead stores the sum of a local file, and queues the file's record so that the file is shared.
+//
+// If the read has failed, it opens a hold with the cause, and schedules a retry unless the file is too large. The hold is quiet
+// if the system is down, or if the file exceeds a size limit that the user has chosen. Any other hold alerts at once.
 func HandleAttachmentRead(t *txn.Txn, e event.AttachmentRead) error {
 	if t.PactOf(e.System) == nil {
 		return nil
@@ -139,10 +149,12 @@ func HandleAttachmentRead(t *txn.Txn, e event.AttachmentRead) error {
 	if err := storeFileSum(t, e); err != nil {
 		return err
 	}
-	if e.Fault == nil || rule == nil || e.Fault.Class == connectors.ClassNotFound { // the file was deleted meanwhile
+	// No hold is needed if the read has succeeded, if the binding no longer syncs files, or if the file was deleted meanwhile.
+	if e.Fault == nil || rule == nil || e.Fault.Class == connectors.ClassNotFound {
 		return waits.EnqueueKey(t, e.System, e.Key)
 	}
-	if state.Attempts == 0 { // a comment may be waiting for this file
+	// A comment may be waiting for this file. After the first failure, the comment is sent without the file.
+	if state.Attempts == 0 {
 		if err := waits.EnqueueKey(t, e.System, e.Key); err != nil {
 			return err
 		}
@@ -178,8 +190,9 @@ func storeFileSum(t *txn.Txn, e event.AttachmentRead) error {
 	return row.Put(t.Tx, file)
 }
 
-// HandleAttachmentFetched marks a content as fetched, or opens a hold and schedules a retry. The hold is quiet at
-// first if the sender may only be offline.
+// HandleAttachmentFetched stores that the content of a shared file has arrived, and queues the file's record so that the copy is
+// written. If the fetch has failed, it opens a hold and schedules a retry. The hold is quiet at first if the sender may only be
+// offline.
 func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
 	if t.PactOf(e.System) == nil {
 		return nil
@@ -206,7 +219,8 @@ func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
 		}
 		return waits.EnqueueKey(t, e.System, sh.Key)
 	}
-	if state.Attempts == model.FetchAttempts-1 { // a comment may be waiting for this file
+	// A comment may be waiting for this file. After this many failures, the comment is written without the file.
+	if state.Attempts == model.FetchAttempts-1 {
 		if err := waits.EnqueueKey(t, e.System, sh.Key); err != nil {
 			return err
 		}
@@ -254,7 +268,7 @@ func CloseHoldsOfDeletedFiles(t *txn.Txn, system string, rec *connectors.Record)
 
 // AttachmentLocation identifies a local attachment.
 type AttachmentLocation struct {
-	Record     crdt.RecordID // the record that has it now
+	Record     crdt.RecordID // the shared record that has the attachment now, after any merge
 	System     string
 	Key        connectors.Key
 	Attachment string
@@ -264,9 +278,11 @@ type AttachmentLocation struct {
 	Bytes int64
 }
 
-// LocateAttachment returns the local attachment to serve when site requests the content of an
-// entry. ok is false if there is no such attachment, if site is not a member, or if it or its record
-// is no longer shared. Only this site's entries are served, because a partner chooses the hash of its own.
+// LocateAttachment returns the local attachment to serve when site requests the content of an entry. ok is false if there is no
+// such attachment, if site is not a member of the pact, or if the attachment or its record is no longer shared.
+//
+// Only the entries that this site has shared are served. A partner chooses the hash in its own entries, so those prove no right
+// to a local file.
 func LocateAttachment(tx store.Tx, cfg *model.Config, entry crdt.Key, site crdt.Site) (at AttachmentLocation, ok bool, err error) {
 	t := txn.New(tx, cfg, 0)
 	p := cfg.View(entry.Pact, entry.Type)
@@ -299,13 +315,14 @@ func LocateAttachment(tx store.Tx, cfg *model.Config, entry crdt.Key, site crdt.
 	return at, false, nil
 }
 
-// locateShared returns the attachment of an entry in one system, if that still shares it.
+// locateShared returns the local attachment of the entry child in one system. ok is false unless that system still shares both
+// the attachment and its record.
 func locateShared(t *txn.Txn, system string, rule model.CollectionRule, parent, child crdt.RecordID, file entries.File) (at AttachmentLocation, ok bool, err error) {
 	link, _, err := shadow.EntryLinkOf(t.Tx, system, parent, child)
 	if err != nil || link.Key == "" || link.Gone || link.MissingMillis != 0 {
 		return at, false, err
 	}
-	// A held change may be a withdrawal, or a filter that fails.
+	// A file with a hold is not served, because the hold may be that of a withdrawal, or of a filter that cannot be evaluated.
 	if _, held, err := waits.LoadHold(t, system, child, rule.Field()); err != nil || held {
 		return at, false, err
 	}
@@ -331,8 +348,8 @@ func locateShared(t *txn.Txn, system string, rule model.CollectionRule, parent, 
 	}, true, nil
 }
 
-// HeldEntry returns the index in entries of the entry that the hold h is about, or -1. entries is a
-// collection of the local record h.Key, which is linked to parent.
+// HeldEntry returns the index in entries of the entry that the hold h is about, or -1. entries is one collection of the local
+// record h.Key, and parent is the shared record that this local record is linked to.
 func HeldEntry(tx store.Tx, cfg *model.Config, h *model.Hold, parent crdt.RecordID, collection connectors.Collection, entries []connectors.Entry) (int, error) {
 	t := txn.New(tx, cfg, 0)
 	if _, err := t.LoadIdentity(); err != nil {
