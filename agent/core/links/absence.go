@@ -18,7 +18,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// decodeAbsence reports false if r is unwritten, null or unreadable.
+// This file handles a linked record that its system no longer returns, such as a ticket that was deleted, moved, hidden or
+// merged. The agent reports that in the record's absence register for the system ([ReportAbsent]). Every other system that
+// syncs the record then gets a hold, which tells its operator that edits no longer reach the ticket ([UpdateAbsenceHold]).
+
+// decodeAbsence returns the content of the absence register r. absent is false if r is unwritten, null or unreadable.
 func decodeAbsence(t *txn.Txn, r *crdt.Register) (a model.Absence, absent bool) {
 	return model.ParseAbsence(t.Open(&r.Op))
 }
@@ -43,7 +47,7 @@ func ReportAbsent(t *txn.Txn, system string, id crdt.RecordID, a model.Absence) 
 	return emitAbsence(t, system, id, a.Value())
 }
 
-// emitAbsence sets a record's absence register unless it already has the value.
+// emitAbsence sets a record's absence register to v, unless the register already has that value.
 func emitAbsence(t *txn.Txn, system string, id crdt.RecordID, v value.Value) error {
 	return record.SetRegister(t, system, plan.RegisterKey(t.PactOf(system), id, crdt.AbsenceField(t.Config.Site, system)), v)
 }
@@ -58,7 +62,8 @@ func ReceiveAbsence(t *txn.Txn, key crdt.Key) error {
 	return nil
 }
 
-// OpenAbsenceHolds opens the holds of a record that starts to sync with a system.
+// OpenAbsenceHolds is called when a record starts to sync with a system. It opens a hold for each other system that has
+// reported the record as absent.
 func OpenAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 	p := t.PactOf(system)
 	if p == nil {
@@ -76,13 +81,14 @@ func OpenAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 	return nil
 }
 
-// IsAbsence reports whether f is an absence register. The hold for it has the same field name.
+// IsAbsence reports whether f names an absence register. The hold for such a register uses f as its field.
 func IsAbsence(f crdt.Field) bool {
 	_, _, ok := f.AbsenceOf()
 	return ok
 }
 
-// UpdateAbsenceHold opens or closes a system's hold for the absence register f.
+// UpdateAbsenceHold opens or closes a system's hold for the absence register f. The hold is open while f reports an absence and
+// the record syncs with the system. A system gets no hold for its own absence register.
 func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field) error {
 	site, remoteSystem, _ := f.AbsenceOf()
 	p := t.PactOf(system)
@@ -132,8 +138,8 @@ func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field
 // isSynced reports whether sh, which may be nil, is a link over which edits are synced.
 func isSynced(sh *shadow.Record) bool { return sh != nil && sh.State() == shadow.Synced }
 
-// AbsentSince returns the time of the last report if the members' systems all report that they lack key's
-// record, other than by a merge. Otherwise it returns 0.
+// AbsentSince returns the time since which key's record has been absent from every member's system that had linked it. That is
+// the time of the newest absence report. It returns 0 if a system still has the record, or reports it as merged.
 func AbsentSince(t *txn.Txn, key crdt.Key) (millis int64, err error) {
 	all, err := localfeed.LinksOf(t.Tx, key)
 	if err != nil {
@@ -156,16 +162,20 @@ func AbsentSince(t *txn.Txn, key crdt.Key) (millis int64, err error) {
 	return millis, nil
 }
 
-// A ticket's deleted copy is replaced if the ticket is shared anew after the deletion was reported: a user has added its tag
-// again, or has written /escalate. Either sets the crdt.UnsharedField of the original's system to false once more.
+// If the copy of a ticket was deleted, a user can ask for a new copy by sharing the original again: by adding its tag again, or
+// by writing /escalate. Either request is a renewal, which sets the crdt.UnsharedField of the original's system to false once
+// more. The copy is replaced only if its deletion was reported before the renewal.
 
-// RenewSharing asks the other systems to check their copies of a linked record, and to replace a deleted one.
+// RenewSharing emits a renewal. It asks the other systems to check their copies of a linked record, and to replace a deleted
+// copy.
 func RenewSharing(t *txn.Txn, system string, sh *shadow.Record) error {
 	key := plan.RegisterKey(t.PactOf(system), sh.ID, crdt.UnsharedField(t.Config.Site, system))
 	return record.EmitAfter(t, system, plan.PolledOp(key, value.Bool(false)))
 }
 
-// ReceiveRenewal handles a new version r of a crdt.UnsharedField for a system that is linked to its record as sh.
+// ReceiveRenewal handles a new version r of a crdt.UnsharedField, for a system in which the record has the shadow sh. If r is a
+// renewal and the system's copy is known to be deleted, it ends the link, so that a new copy is created. If the copy is not
+// known to be deleted, it has the copy read.
 func ReceiveRenewal(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Register) error {
 	sys, key := t.Config.Systems[system], r.Op.Key
 	unshared, readable := txn.ReadableValue(t, t.PactOf(system), r)
@@ -178,7 +188,8 @@ func ReceiveRenewal(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Regist
 	}
 	// Only the side on which a ticket began can ask for a new copy. A move between two projects is no such request.
 	isOwn := func(name string) bool { return key.Field == crdt.UnsharedField(t.Config.Site, name) }
-	if life.Author.Site != r.Op.Author.Site || sh.ID == t.RecordID(system, sh.Key) || isOwn(system) || slices.ContainsFunc(sys.Peers, isOwn) {
+	isFromThisAccount := isOwn(system) || slices.ContainsFunc(sys.Peers, isOwn)
+	if life.Author.Site != r.Op.Author.Site || sh.ID == t.RecordID(system, sh.Key) || isFromThisAccount {
 		return nil
 	}
 	report, err := t.DesiredRegister(key.Sibling(crdt.AbsenceField(t.Config.Site, system)))
@@ -194,8 +205,12 @@ func ReceiveRenewal(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Regist
 		return err
 	}
 	a, absent := decodeAbsence(t, &report)
-	if !absent || a != (model.Absence{}) || report.Op.Stamp >= r.Op.Stamp || isReturn || in != nil && in.AwaitsDriver() {
-		return waits.EnqueueKey(t, system, sh.Key) // many systems do not list deletions, so only a read can show one
+	// The zero Absence means that the copy is missing, and was neither merged, moved nor denied to the account.
+	wasDeletedBefore := absent && a == (model.Absence{}) && report.Op.Stamp < r.Op.Stamp
+	isWriting := in != nil && in.AwaitsDriver()
+	if !wasDeletedBefore || isReturn || isWriting {
+		// Many systems do not list deletions, so only a read can show that the copy was deleted.
+		return waits.EnqueueKey(t, system, sh.Key)
 	}
 	if in != nil {
 		if err := intents.Delete(t, system, in); err != nil {
@@ -223,7 +238,7 @@ func isReturnOfOriginal(t *txn.Txn, r *crdt.Register) (bool, error) {
 	return absence.Op.Stamp.Millis() == r.Op.Stamp.Millis(), err
 }
 
-// HasEndedElsewhere reports whether a record has copies outside a system, and none of them syncs any more.
+// HasEndedElsewhere reports whether a record has copies outside a system, and all of those copies have stopped syncing.
 func HasEndedElsewhere(t *txn.Txn, system string, id crdt.RecordID) (ended bool, err error) {
 	p := t.PactOf(system)
 	key := plan.RegisterKey(p, id, "")
@@ -270,5 +285,7 @@ func hasEndedIn(t *txn.Txn, p *pact.Pact, key crdt.Key, site crdt.Site, system s
 	unshared, _ := txn.ReadableValue(t, p, &mark)
 	a, absent := decodeAbsence(t, &absence)
 	_, ended := model.ParseEnding(t.Open(&absence.Op))
-	return ended || unshared.AsBool() || model.IsNullLink(txn.Keys(t), &link) || absent && !a.Denied && a.Survivor.IsZero(), nil
+	// A copy that the account may not read may still be in place, and a copy with a survivor still gets comments there.
+	isGone := absent && !a.Denied && a.Survivor.IsZero()
+	return ended || unshared.AsBool() || model.IsNullLink(txn.Keys(t), &link) || isGone, nil
 }

@@ -15,21 +15,34 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A former link has one of two sources. An earlier sync or an import has stored it under the system's lineage. Or a restore has lost
-// it, and the correlation key of the copy names the ID that follows from the original's local key. That ID cannot be reversed, so the
-// first listing indexes the copies, and a sweep then finds their originals. A sync with a partner loses no link, because the partner
-// reseeds the hub. The copy may also have the key of an ended sync, from which this one had adopted it or would have.
+// This file handles adoption: linking two tickets again that were linked before, so that neither is copied a second time. The
+// original is the ticket that was shared, and the copy is the ticket that the agent created for it. [LoadAdoption] starts from
+// a local record, and [LoadAdoptable] from a shared record.
+//
+// A former link has one of two sources:
+//
+//   - An earlier sync or an import has stored the link under the system's lineage. The lineage identifies where a system's
+//     records are and whom they sync with, whatever the sync is named.
+//   - A restore has lost the link. The copy's correlation key then gives the record ID, which was derived from the original's
+//     local key. The local key cannot be computed from the ID, so the first listing indexes the copies by ID, and a sweep then
+//     finds their originals. The correlation key may also be from an ended sync, whose copy this sync had adopted or would have
+//     adopted.
+//
+// A sync with a partner loses no link in a restore, because the partner reseeds the hub.
 
-// sameType returns a system and the agent's others that sync its record type.
+// sameType returns all of the agent's systems that sync the same record type in the same pact as system, including system
+// itself.
 func sameType(t *txn.Txn, system string) []string {
 	p := t.PactOf(system)
 	return t.SystemsFor(p.Name, p.Record)
 }
 
-// storedFormer returns the former link under a local key, unless an erasure in this sync has stored that for the next one.
+// storedFormer returns the former link that is stored for a local key. It returns none for the copy of a record that was erased
+// in this sync, because the erasure has stored that former link only for the next sync.
 func storedFormer(t *txn.Txn, system string, key connectors.Key) (none shadow.Former, err error) {
 	if erased, err := txn.ErasedRecordOf(t, system, key); err != nil || !erased.IsZero() {
 		return none, err
@@ -37,7 +50,8 @@ func storedFormer(t *txn.Txn, system string, key connectors.Key) (none shadow.Fo
 	return t.Config.Systems[system].Lineage.ByKey(key).Load(t.Tx)
 }
 
-// FormerLink returns the former link of an unlinked local record, as far as its key shows that.
+// FormerLink returns the former link of an unlinked local record, as far as the local key alone can show it. The state of the
+// result is FormerNone if there is no former link.
 func FormerLink(t *txn.Txn, system string, key connectors.Key) (none shadow.Former, err error) {
 	lineage, p := t.Config.Systems[system].Lineage, t.PactOf(system)
 	if lineage == "" {
@@ -45,7 +59,7 @@ func FormerLink(t *txn.Txn, system string, key connectors.Key) (none shadow.Form
 	}
 	f, err := storedFormer(t, system, key)
 	switch {
-	case err != nil, len(p.Key) > 0, len(p.Members) > 1, lineage.IsAlone(), f.State == shadow.FormerUnlinked:
+	case err != nil, !isKeylessWithinSite(p, lineage), f.State == shadow.FormerUnlinked:
 		return f, err
 	case f.State != shadow.FormerNone:
 		return withOtherSide(t, system, f)
@@ -55,7 +69,15 @@ func FormerLink(t *txn.Txn, system string, key connectors.Key) (none shadow.Form
 	return lostLink(t, system, key)
 }
 
-// lostLink returns the former link of an original whose copy is indexed under the ID that its correlation key gives in this pact.
+// isKeylessWithinSite reports whether a sync has no key and no partner, and already has its other side, which must then be
+// another system of this site.
+func isKeylessWithinSite(p *pact.Pact, lineage shadow.Lineage) bool {
+	return len(p.Key) == 0 && len(p.Members) <= 1 && !lineage.IsAlone()
+}
+
+// lostLink returns the link that a restore has lost, if the local record key is an original. It computes the record IDs that
+// the original would have in this sync and in each ended sync. The link is found if another system has indexed exactly one
+// unlinked copy under one of those IDs.
 func lostLink(t *txn.Txn, system string, key connectors.Key) (none shadow.Former, _ error) {
 	p, ids := t.PactOf(system), []crdt.RecordID{t.RecordID(system, key)}
 	for i := range t.Config.Ended {
@@ -72,7 +94,9 @@ func lostLink(t *txn.Txn, system string, key connectors.Key) (none shadow.Former
 	return none, nil
 }
 
-// adoptedID returns the ID that the correlation key of rc.Rec had in an ended pact, if this pact has adopted that record, or else named.
+// adoptedID returns the record ID for the copy rc.Rec. That is usually named, the ID that its correlation key gives in this
+// pact. If the key is from an ended sync, and this pact has adopted the record under the ID that it had there, it returns that
+// ID.
 func adoptedID(t *txn.Txn, rc *plan.Context, named crdt.RecordID) (crdt.RecordID, error) {
 	for i := range t.Config.Ended {
 		id := t.EndedCorrelatedID(&t.Config.Ended[i], rc.Pact, rc.Rec.Correlation)
@@ -83,8 +107,10 @@ func adoptedID(t *txn.Txn, rc *plan.Context, named crdt.RecordID) (crdt.RecordID
 	return named, nil
 }
 
-// withOtherSide returns f if another system of the sync had the record too. An original is not shared unasked for a copy that was
-// deleted or unlinked.
+// withOtherSide checks the former link f against the sync's other systems, so that an original is not shared unasked if its
+// copy was deleted or unlinked. It usually returns f if another system had the record too. If f belongs to an original, and all
+// its copies had ended as FormerPaused, FormerUnlinked or FormerLost, it returns f in the state FormerPaused. If no other
+// system had the record, it returns no link.
 func withOtherSide(t *txn.Txn, system string, f shadow.Former) (result shadow.Former, _ error) {
 	for _, other := range sameType(t, system) {
 		theirs, known, err := t.Config.Systems[other].Lineage.ByRecord(f.Record).Get(t.Tx)
@@ -111,12 +137,13 @@ func LoadAdoption(t *txn.Txn, rc *plan.Context, facts *plan.LocalFacts) error {
 	if err != nil {
 		return err
 	}
-	if f.State != shadow.FormerNone && (f.Created == 0 || f.Created == model.Millis(rc.Rec.Created)) { // otherwise its key was reused
+	// A different time of creation means that a newer record has reused the local key.
+	if f.State != shadow.FormerNone && (f.Created == 0 || f.Created == model.Millis(rc.Rec.Created)) {
 		facts.Adoption, facts.Undecided = f, rc.Sys.Lineage.IsAlone()
 		return nil
 	}
 	started := time.UnixMilli(plan.IncarnationMillis(t.Self.Incarnation)).Add(rc.ClockAhead + plan.MinClockCorrection)
-	if len(rc.Pact.Key) > 0 || len(rc.Pact.Members) > 1 || rc.Sys.Lineage.IsAlone() || !t.Self.IsRecovered() || rc.Rec.Created.After(started) {
+	if !isKeylessWithinSite(rc.Pact, rc.Sys.Lineage) || !t.Self.IsRecovered() || rc.Rec.Created.After(started) {
 		return nil
 	}
 	return loadLostCopy(t, rc, facts)
@@ -128,11 +155,13 @@ func loadLostCopy(t *txn.Txn, rc *plan.Context, facts *plan.LocalFacts) (err err
 		return err
 	}
 	named, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation)
-	if !ok || !rc.Rec.CreatedBy.Self { // a user may have cloned the record with its key
+	// A record that the agent's account has not created is no copy. A user may have cloned a copy with its correlation key.
+	if !ok || !rc.Rec.CreatedBy.Self {
 		return nil
 	}
 	for _, n := range rc.Origin.Links {
-		if p := t.PactOf(n.System); p != nil && t.Correlation(p, n.ID) == rc.Rec.Correlation { // that sync has created it
+		// The record is a copy that the agent has created for the other sync n.
+		if p := t.PactOf(n.System); p != nil && t.Correlation(p, n.ID) == rc.Rec.Correlation {
 			return nil
 		}
 	}
@@ -158,14 +187,16 @@ func isIndexingCopies(t *txn.Txn, system string) (bool, error) {
 			return false, err
 		}
 		st, err := waits.LoadSystemState(t.Tx, name)
-		if err != nil || times.ConnectedMillis == 0 && !st.InitialScanDone && t.IsGuarded(name) { // see advanceKeyless
+		// ConnectedMillis is 0 if the store replaces a lost store. advanceKeyless checks for the end of the first listing, and
+		// runs only for a guarded system: a system that has no key, and must choose between copying and linking.
+		if err != nil || times.ConnectedMillis == 0 && !st.InitialScanDone && t.IsGuarded(name) {
 			return true, err
 		}
 	}
 	return false, nil
 }
 
-// SetSeeking stores whether the systems of a sync need the sweep of [plan.SeekOriginals].
+// SetSeeking stores whether the systems of a sync need a sweep to find the originals of former links; see [plan.SeekOriginals].
 func SetSeeking(t *txn.Txn, system string, seeks bool) error {
 	for _, name := range sameType(t, system) {
 		if err := waits.UpdateSystemState(t, name, func(st *waits.SystemState) { st.SeeksOriginals = seeks }); err != nil {
@@ -175,7 +206,9 @@ func SetSeeking(t *txn.Txn, system string, seeks bool) error {
 	return nil
 }
 
-// EndSeeking returns the systems in which the caller must now start that sweep.
+// EndSeeking returns the systems in which the caller must now start the sweep for originals, and stores that they no longer
+// need it. It returns nil if no sweep is needed, if the sync has no other side yet, or while the copies are still being
+// indexed.
 func EndSeeking(t *txn.Txn, system string) ([]string, error) {
 	if st, err := waits.LoadSystemState(t.Tx, system); err != nil || !st.SeeksOriginals || t.Config.Systems[system].Lineage.IsAlone() {
 		return nil, err
@@ -186,7 +219,8 @@ func EndSeeking(t *txn.Txn, system string) ([]string, error) {
 	return sameType(t, system), SetSeeking(t, system, false)
 }
 
-// LoadAdoptable sets the facts about the former link of a shared record without a local one. life is its lifecycle register.
+// LoadAdoptable sets the facts about the former link of a shared record that has no local record. life is its lifecycle
+// register.
 func LoadAdoptable(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *plan.SharedFacts) error {
 	id := life.Op.Key.Record
 	switch {
@@ -207,7 +241,8 @@ func LoadAdoptable(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *pla
 	}
 	if indexing, err := isIndexingCopies(t, rc.System); err != nil {
 		return err
-	} else if indexing && len(t.Config.Ended) > 0 { // no search finds a copy with the key of an ended sync
+	} else if indexing && len(t.Config.Ended) > 0 {
+		// The create must wait for the index, because no search finds a copy that has the correlation key of an ended sync.
 		facts.Former, facts.Scanned = shadow.FormerLost, false
 		return nil
 	}
@@ -215,7 +250,8 @@ func LoadAdoptable(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *pla
 	return err
 }
 
-// titleField indexes a copy whose key proves no pair, as after its original's system was renamed.
+// titleField is the field by which a lost copy is indexed in addition. The title can still hint at the copy when its
+// correlation key matches no original, as after the original's system was renamed.
 const titleField crdt.Field = "title"
 
 // titlePrefix precedes the local key in an entry of the index by title.
@@ -225,7 +261,8 @@ func titleID(t *txn.Txn, system string, title value.Value) crdt.RecordID {
 	return t.DeriveID("title", system, "", model.NormalizeText(title).AsText(), crdt.RecordID{})
 }
 
-// AwaitAdoption applies [plan.AwaitAdoption] to rc.Rec, which has the former link f.
+// AwaitAdoption indexes the unlinked record rc.Rec under the shared record of its former link f; see [plan.AwaitAdoption]. A
+// copy whose link a restore has lost is also indexed by its title.
 func AwaitAdoption(t *txn.Txn, rc *plan.Context, f *shadow.Former) error {
 	if err := shadow.PutUnlinked(t.Tx, rc.System, f.Record, shadow.Unlinked{Key: rc.Rec.Key}); err != nil {
 		return err
@@ -240,7 +277,8 @@ func AwaitAdoption(t *txn.Txn, rc *plan.Context, f *shadow.Former) error {
 	return shadow.PutUnlinked(t.Tx, rc.System, titleID(t, rc.System, title), shadow.Unlinked{Key: titlePrefix + rc.Rec.Key})
 }
 
-// findLostCopy returns plan.SharedFacts.LostCopy for the record with the lifecycle register life.
+// findLostCopy returns the key of a lost copy that is still unlinked and has the same title as a shared record, or "". life is
+// the shared record's lifecycle register. See plan.SharedFacts.LostCopy.
 func findLostCopy(t *txn.Txn, rc *plan.Context, life *crdt.Register) (connectors.Key, error) {
 	r, err := t.DesiredRegister(life.Op.Key.Sibling(titleField))
 	if err != nil || r.IsZero() {
@@ -260,12 +298,15 @@ func findLostCopy(t *txn.Txn, rc *plan.Context, life *crdt.Register) (connectors
 	return "", nil
 }
 
-// loadFormerRow is LoadAdoptable for a row. One that was inserted after the first load has only reused the key.
+// loadFormerRow is LoadAdoptable for a row. With a primary key, only a row that was shared during a first load can have a
+// former link. A row that was inserted later has merely reused the key.
 func loadFormerRow(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *plan.SharedFacts) error {
 	loads, err := earlier(t, rc.System, &announcement{})
-	if err != nil || rc.Pact.PrimaryKey && !slices.ContainsFunc(loads, func(a announcement) bool {
-		return a.loading || a.origin.IsZero() || life.Origin.Epoch == a.origin.Epoch && life.Origin.Offset < a.origin.Offset
-	}) {
+	mayBePartOfLoad := func(a announcement) bool {
+		sharedBeforeEnd := life.Origin.Epoch == a.origin.Epoch && life.Origin.Offset < a.origin.Offset
+		return a.loading || a.origin.IsZero() || sharedBeforeEnd
+	}
+	if err != nil || rc.Pact.PrimaryKey && !slices.ContainsFunc(loads, mayBePartOfLoad) {
 		return err
 	}
 	values, _, err := record.KeyValues(t, rc.Pact, life.Op.Key.Record, t.DesiredRegister)
@@ -278,7 +319,8 @@ func loadFormerRow(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *pla
 	return err
 }
 
-// FinishAdoption applies [plan.FinishAdoption].
+// FinishAdoption indexes a newly linked follower. For any other record, it enqueues the former copies that have waited for the
+// shared record. See [plan.FinishAdoption].
 func FinishAdoption(t *txn.Txn, system string, sh *shadow.Record) error {
 	if sh.IsFollower() {
 		return shadow.IndexFollower(t.Tx, system, sh)
@@ -290,7 +332,8 @@ func FinishAdoption(t *txn.Txn, system string, sh *shadow.Record) error {
 	return err
 }
 
-// replaceFormer ends the former links of two records, because this sync has decided about them.
+// replaceFormer ends the former links of the shared record id and of the local record key, because this sync has now linked or
+// unlinked them.
 func replaceFormer(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
 	lineage := t.Config.Systems[system].Lineage
 	if lineage == "" || lineage.IsAlone() {

@@ -17,8 +17,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Most rows of a table have the pact's key as their primary key. Their links are implied, and are not published: the
-// table has one link for all of them, in [crdt.TableRecord]. Any other row gets a link register as usual.
+// This file saves a table from publishing a link register for every row. For most rows, the local key follows from the values
+// of the pact's key: the shared customer with the key 42 is the local row 42. Such a link is implied, and is not published.
+// Instead the table publishes a single table link, in [crdt.TableRecord], which stands for all its implied links. Any other row
+// gets a link register as usual.
+//
+// A natural ID is the record ID that is derived from the values of a key.
 
 // mayImplyLinks reports whether a system leaves out the links that follow from its records' keys.
 func mayImplyLinks(t *txn.Txn, system string) bool {
@@ -26,15 +30,16 @@ func mayImplyLinks(t *txn.Txn, system string) bool {
 	if !t.KeepsPosition(system) || len(p.Key) == 0 || p.EverAllowedMerges() {
 		return false
 	}
-	// Other policies need the time of the link if two sites share one natural key at once.
-	return p.PrimaryKey || createsAll(&sys) && (sys.OnInitialSync == "" || sys.OnInitialSync == model.InitialSyncNewest)
+	// If two sites share one natural key at once, every other policy needs the time of the link, which only a link register has.
+	newestWins := sys.OnInitialSync == "" || sys.OnInitialSync == model.InitialSyncNewest
+	return p.PrimaryKey || createsAll(&sys) && newestWins
 }
 
 // createsAll reports whether a system is meant to have every record of its type.
 func createsAll(sys *model.System) bool { return sys.Intake == nil && sys.Creates() }
 
-// ImpliedKey returns the local key that a record has in a system unless a link register names another, or "" if its link is
-// not implied.
+// ImpliedKey returns the local key that follows from a shared record's key, or "" if the record cannot have an implied link.
+// The caller must check the record's link register, which takes precedence.
 func ImpliedKey(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, error) {
 	if st, err := waits.LoadSystemState(t.Tx, system); err != nil || !st.ImpliesLinks {
 		return "", err
@@ -43,14 +48,15 @@ func ImpliedKey(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, er
 	return key, err
 }
 
-// deriveKey is ImpliedKey for a system with a table link. own reports that the record's ID shows that it came from there.
+// deriveKey is ImpliedKey for a system that is known to imply links. own is true if the record's ID shows that this system has
+// shared the record.
 func deriveKey(t *txn.Txn, system string, id crdt.RecordID) (key connectors.Key, own bool, err error) {
 	sys, p := t.Config.Systems[system], t.PactOf(system)
 	values, ok, err := record.KeyValues(t, p, id, t.DesiredRegister)
 	if err != nil || !ok {
 		return "", false, err
 	}
-	// The ID must follow from the key too, because an erasure leaves nothing else by which to find the row.
+	// The record ID must follow from the key too, because an erasure leaves only the ID by which to find the row.
 	natural := t.NaturalID(p, values)
 	own = p.PrimaryKey && id == rowID(t, p, natural, t.Config.Site, system, 0)
 	if !own {
@@ -63,7 +69,8 @@ func deriveKey(t *txn.Txn, system string, id crdt.RecordID) (key connectors.Key,
 	return key, own && key != "", nil
 }
 
-// rowKey returns the local key of a row whose primary key has the values of the pact's key, or "".
+// rowKey returns the local key of the row whose primary key has the given values, which are those of the pact's key. It returns
+// "" if a value cannot be converted.
 func rowKey(b model.Binding, p *pact.Pact, values []value.Value) connectors.Key {
 	parts := make([]string, len(values))
 	for i, f := range p.Key {
@@ -75,7 +82,8 @@ func rowKey(b model.Binding, p *pact.Pact, values []value.Value) connectors.Key 
 	return connectors.JoinKey(parts)
 }
 
-// keyPart returns the text of the column that has the value v of the key field f.
+// keyPart returns the value v of the key field f as the text of its local column. ok is false unless f maps to a single column,
+// and v converts to an integer or a text.
 func keyPart(b model.Binding, f crdt.Field, v value.Value) (text string, ok bool) {
 	locals := b.Locals(f)
 	if len(locals) != 1 {
@@ -116,7 +124,8 @@ func WasKeyUsedBefore(t *txn.Txn, rc *plan.Context) (bool, error) {
 	return false, nil
 }
 
-// firstIDs returns the IDs that the first record with a key may have: one for each table that has announced its rows.
+// firstIDs returns the IDs that the first shared record with a key may have. For a natural key, that is the natural ID. For a
+// primary key, the ID depends on the table that shared the row, so there is an ID for each table that has announced its rows.
 func firstIDs(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) (ids []crdt.RecordID, err error) {
 	if !p.PrimaryKey {
 		return []crdt.RecordID{natural}, nil
@@ -130,7 +139,7 @@ func firstIDs(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) (ids []crdt.Recor
 	return ids, err
 }
 
-// isImplied reports whether a link needs no register.
+// isImplied reports whether the link sh is implied, and so needs no link register.
 func isImplied(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	if sh.Exempt || sh.IsFollower() || sh.State().IsPaused() {
 		return false, nil
@@ -141,7 +150,8 @@ func isImplied(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	if r, err := Register(t, system, sh.ID); err != nil || !r.IsZero() {
 		return false, err
 	}
-	// If the key has had several records, a rebuilt store and the partners must learn which one has the row.
+	// If several shared records have had the key, the link must be published. A rebuilt store and the partners could not tell
+	// otherwise which of the records has the row.
 	p := t.PactOf(system)
 	natural, _, err := sharedNaturalKey(t, p, sh.ID)
 	if err != nil {
@@ -151,7 +161,7 @@ func isImplied(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	return !slices.ContainsFunc(others, func(id crdt.RecordID) bool { return id != sh.ID }), err
 }
 
-// EmitIfMissing is [Emit] for a link that may no longer be implied. It leaves a link register as it is.
+// EmitIfMissing is [Emit] for a link that may no longer be implied. It does nothing if the record already has a link register.
 func EmitIfMissing(t *txn.Txn, system string, sh *shadow.Record) error {
 	if r, err := Register(t, system, sh.ID); err != nil || !r.IsZero() {
 		return err
@@ -159,9 +169,12 @@ func EmitIfMissing(t *txn.Txn, system string, sh *shadow.Record) error {
 	return Emit(t, system, sh)
 }
 
-// FormerRecord returns the record that an unlinked row may have had through an implied link, if that record has lost the row's key
-// while the store was lost: it was erased, or got another natural key. The result is zero otherwise. Unless certain is set, it
-// is an erased record, and the row may be a newer one.
+// FormerRecord returns the shared record to which the unlinked row rc.Rec may have had an implied link before the store was
+// lost. It finds only a shared record that no longer has the row's key, because it was erased or got another natural key
+// meanwhile. Otherwise the result is zero.
+//
+// certain is true if the row is the very row that was linked. If certain is false, the shared record was erased, and the row
+// may be a newer row with the same key.
 func FormerRecord(t *txn.Txn, rc *plan.Context) (none crdt.RecordID, certain bool, err error) {
 	st, err := waits.LoadSystemState(t.Tx, rc.System)
 	if err != nil || st.RecoveryMillis == 0 || !st.ImpliesLinks {
@@ -198,7 +211,8 @@ func FormerRecord(t *txn.Txn, rc *plan.Context) (none crdt.RecordID, certain boo
 	return none, false, nil
 }
 
-// isRenamed reports whether the record id, whose ID follows from the natural key of rc.Rec, has another key and no row.
+// isRenamed reports whether the shared record id has got another natural key, and has no linked row. id was derived from the
+// natural key of rc.Rec, and the caller has checked that no shared record has that key now.
 func isRenamed(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (bool, error) {
 	_, hasKey, err := sharedNaturalKey(t, rc.Pact, id)
 	if err != nil || !hasKey || rc.Pact.PrimaryKey {

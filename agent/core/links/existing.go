@@ -16,11 +16,15 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file keeps track of existing records: the records that a system had before the sync began. The other side may already
+// have copies of them, so they may have to wait for the decision whether they are copied or linked. [IsExisting] recognizes
+// such a record, and [AwaitDecision] puts it on a waiting list. A system has one list for each model.ExistingKind.
+
 const (
 	// maxWakeups limits the records that one step enqueues.
 	maxWakeups = 1000
-	// recentBackfill is how far backfill_before may precede the first start for a system that is meant to share
-	// only new records. It is a date in UTC.
+	// recentBackfill is how far the binding's backfill_before may precede the system's first start, and still mean that only
+	// new records are to be shared. The margin is needed because backfill_before is a date in UTC.
 	recentBackfill = 48 * time.Hour
 )
 
@@ -29,7 +33,7 @@ func DecisionHold(t *txn.Txn, system string) (model.Hold, bool, error) {
 	return waits.LoadHold(t, system, holdID(), "")
 }
 
-// Undecided returns the first n shared records that are not created in a system until the question of DecisionHold is answered.
+// Undecided returns the first n shared records whose create in a system waits for the answer to the hold of [DecisionHold].
 func Undecided(t *txn.Txn, system string, n int) (ids []crdt.RecordID, err error) {
 	waiting, err := untilDecided(system, model.ExistingIncoming).First(t.Tx, n)
 	if err != nil {
@@ -45,6 +49,7 @@ func Undecided(t *txn.Txn, system string, n int) (ids []crdt.RecordID, err error
 	return ids, nil
 }
 
+// state is a system's stored progress with its existing records.
 type state = agentv1.ExistingRecords
 
 func loadExisting(t *txn.Txn, system string) (*state, error) {
@@ -54,6 +59,7 @@ func loadExisting(t *txn.Txn, system string) (*state, error) {
 
 func phaseOf(st *state) model.Phase { return model.Phase(st.GetPhase()) }
 
+// update applies change to the stored state of a system's existing records.
 func update(t *txn.Txn, system string, change func(*state)) error {
 	return waits.UpdateSystemState(t, system, func(st *waits.SystemState) {
 		if st.Existing == nil {
@@ -63,7 +69,8 @@ func update(t *txn.Txn, system string, change func(*state)) error {
 	})
 }
 
-// isGuarded reports whether a system has no key, and must choose between copying and linking.
+// isGuarded reports whether a system has no key, and must choose between copying and linking its existing records. It is false
+// in a dry run.
 func isGuarded(t *txn.Txn, system string) bool {
 	return t.IsGuarded(system) && !txn.IsDryRun(t)
 }
@@ -71,7 +78,8 @@ func isGuarded(t *txn.Txn, system string) bool {
 // latestUpdate returns the latest time, on the agent's clock, at which a record may have been changed.
 func latestUpdate(rc *plan.Context) int64 {
 	at := rc.Rec.Updated
-	if at.Nanosecond() == 0 { // the system may report whole seconds
+	// The system may report whole seconds, so the change may have come at the end of that second.
+	if at.Nanosecond() == 0 {
 		at = at.Add(time.Second - time.Millisecond)
 	}
 	if rc.ClockAhead.Abs() >= plan.MinClockCorrection {
@@ -80,7 +88,8 @@ func latestUpdate(rc *plan.Context) int64 {
 	return model.Millis(at)
 }
 
-// ForgetExisting removes an unlinked local record from the existing ones.
+// ForgetExisting removes an unlinked local record from the waiting lists, and from the index by which existing records are
+// linked.
 func ForgetExisting(t *txn.Txn, system string, key connectors.Key) error {
 	st, err := loadExisting(t, system)
 	if err == nil && phaseOf(st).Links() && len(t.PactOf(system).Key) == 0 {
@@ -94,11 +103,12 @@ func ForgetExisting(t *txn.Txn, system string, key connectors.Key) error {
 	return err
 }
 
+// untilDecided returns a system's waiting list of kind k.
 func untilDecided(system string, k model.ExistingKind) wait.Until {
 	return wait.Until{Owner: system, Event: wait.Decided, Target: string(k)}
 }
 
-// has reports whether the table lists any record of the given kinds.
+// has reports whether any of a system's waiting lists of the given kinds has a record.
 func has(t *txn.Txn, system string, kinds ...model.ExistingKind) (bool, error) {
 	for _, k := range kinds {
 		if found, err := untilDecided(system, k).IsAwaited(t.Tx); err != nil || found {
@@ -108,7 +118,8 @@ func has(t *txn.Txn, system string, kinds ...model.ExistingKind) (bool, error) {
 	return false, nil
 }
 
-// wake enqueues the records of the given kinds, and reports whether all are done. Otherwise it asks for another step.
+// wake takes up to maxWakeups records from the waiting lists of the given kinds, and enqueues them. done is true if the lists
+// are empty now. Otherwise wake asks for another step.
 func wake(t *txn.Txn, system string, kinds ...model.ExistingKind) (done bool, err error) {
 	left := maxWakeups
 	for _, k := range kinds {
@@ -129,7 +140,8 @@ func wake(t *txn.Txn, system string, kinds ...model.ExistingKind) (done bool, er
 	return true, nil
 }
 
-// release enqueues a record that was listed as k.
+// release enqueues a record that was taken from the waiting list of kind k. A local record that has been linked meanwhile is
+// skipped. Any other local record moves to the list ExistingReleased, unless it comes from the list ExistingIndexed.
 func release(t *txn.Txn, system string, k model.ExistingKind, subject string) error {
 	it, err := model.ParseItem(subject)
 	if err != nil {
@@ -149,10 +161,11 @@ func release(t *txn.Txn, system string, k model.ExistingKind, subject string) er
 			return err
 		}
 	}
-	return waits.EnqueueItem(t, system, it, t.Now, false, model.CauseHint) // it may be gone
+	// The local record may be gone by now. With CauseHint, a read that does not find it is not repeated.
+	return waits.EnqueueItem(t, system, it, t.Now, false, model.CauseHint)
 }
 
-// list adds a record to those of a kind.
+// list adds a record to the waiting list of kind k.
 func list(t *txn.Txn, system string, k model.ExistingKind, it model.Item) error {
 	if added, err := untilDecided(system, k).At(0, it.String()).Add(t.Tx, nil); err != nil || !added {
 		return err
@@ -160,7 +173,7 @@ func list(t *txn.Txn, system string, k model.ExistingKind, it model.Item) error 
 	return update(t, system, func(st *state) { st.Listed++ })
 }
 
-// unlist reverses list, and reports whether the record was listed.
+// unlist removes a record from the waiting list of kind k, and reports whether the record was on that list.
 func unlist(t *txn.Txn, system string, k model.ExistingKind, it model.Item) (bool, error) {
 	if st, err := loadExisting(t, system); err != nil || st.GetListed() == 0 {
 		return false, err
@@ -171,7 +184,9 @@ func unlist(t *txn.Txn, system string, k model.ExistingKind, it model.Item) (boo
 	return true, update(t, system, func(st *state) { st.Listed-- })
 }
 
-// IsExisting reports whether an unlinked record was in its system before that was bound.
+// IsExisting reports whether the unlinked record rc.Rec was in its system before the sync began. Only a table with a primary
+// key and a guarded system (see isGuarded) tell existing records from new records. In any other system, the result is true only
+// for a record that is still on a waiting list.
 func IsExisting(t *txn.Txn, rc *plan.Context) (bool, error) {
 	if listed, err := isListed(t, rc.System, rc.Rec.Key); err != nil || listed || !rc.Pact.PrimaryKey && !isGuarded(t, rc.System) {
 		return listed, err
@@ -185,13 +200,15 @@ func IsExisting(t *txn.Txn, rc *plan.Context) (bool, error) {
 		return false, err
 	}
 	switch {
-	case rc.Sys.Manual:
+	case rc.Sys.Manual: // Records are shared only on request, so no record counts as existing.
 	case rc.Sys.PredatesBackfill(rc.Rec):
 		return rc.Backfill, nil
-	case times.ConnectedMillis == 0: // the store replaces a lost one
+	case times.ConnectedMillis == 0:
+		// The store replaces a lost store, so only the system's announcement shows whether its first load is still running.
 		own, err := ownAnnouncement(t, rc.System)
 		return own.loading && !st.InitialScanDone, err
 	case rc.Sys.BackfillBefore.After(time.UnixMilli(times.ConnectedMillis).Add(-recentBackfill)):
+		// The binding is meant to share only new records.
 	case rc.Pact.PrimaryKey || rc.Rec.Created.IsZero() || rc.Rec.Updated.IsZero():
 		return !st.InitialScanDone, nil
 	default:
@@ -200,7 +217,7 @@ func IsExisting(t *txn.Txn, rc *plan.Context) (bool, error) {
 	return false, nil
 }
 
-// isListed reports whether a local record waits to be shared as an existing one.
+// isListed reports whether a local record is on a waiting list of the existing records that are to be shared.
 func isListed(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	if st, err := loadExisting(t, system); err != nil || st.GetListed() == 0 {
 		return false, err
@@ -213,10 +230,11 @@ func isListed(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	return false, nil
 }
 
-// AwaitDecision applies a [plan.AwaitDecision].
+// AwaitDecision puts a record on the waiting list of kind k; see [plan.AwaitDecision].
 func AwaitDecision(t *txn.Txn, system string, k model.ExistingKind, it model.Item) error {
 	if err := list(t, system, k, it); err != nil || !slices.Contains(parkedKinds, k) {
 		return err
 	}
-	return update(t, system, func(st *state) { st.Parked = true }) // AdvanceExisting queues it later
+	// Parked makes AdvanceExisting enqueue the record after the decision.
+	return update(t, system, func(st *state) { st.Parked = true })
 }

@@ -16,6 +16,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file decides which system shares its existing records first: the records that it had before the sync began. Sharing them
+// is the system's first load. Each system announces its first load in a register, and the announcement that reaches the hub
+// first wins. A table with a primary key reads no row until its turn has come; see [MayRead] and advanceTable.
+
 const (
 	// maxTurnWait limits how long a table waits for another site or table that makes no progress. Rows that two
 	// sites then share at once are still linked, at a higher cost.
@@ -28,19 +32,26 @@ const (
 
 // An announcement is the content of a crdt.LoadField. The zero value stands for an unwritten register.
 type announcement struct {
-	site    crdt.Site
-	origin  crdt.Position // zero until the feed has delivered it
-	stamp   crdt.Stamp
+	// site is the site that has made the announcement.
+	site crdt.Site
+	// origin is the announcement's position in the feed. It is zero until the feed has delivered the announcement.
+	origin crdt.Position
+	stamp  crdt.Stamp
+	// loading is true until the system has finished its first load.
 	loading bool
 	// choice is the system's OnInitialSync for a primary key, and otherwise its OnExisting.
 	choice string
+	// linkBy lists the fields by which the system's binding links existing records.
 	linkBy []string
 }
 
+// loadKey returns the key of the register that has a system's announcement.
 func loadKey(t *txn.Txn, system string) crdt.Key {
 	return plan.RegisterKey(t.PactOf(system), crdt.LeaseRecord(), crdt.LoadField(t.Config.Site, system))
 }
 
+// readAnnouncement returns the announcement in the register key. The load of a site that is no longer a member counts as
+// finished.
 func readAnnouncement(t *txn.Txn, key crdt.Key) (a announcement, err error) {
 	r, err := t.DesiredRegister(key)
 	if err != nil || r.IsZero() {
@@ -52,7 +63,9 @@ func readAnnouncement(t *txn.Txn, key crdt.Key) (a announcement, err error) {
 		choice, _ := v.Get("choice")
 		linkBy, _ := v.Get("link_by")
 		a.loading, a.choice, a.linkBy = loading.AsBool(), choice.AsText(), model.TextsOf(linkBy)
-	} else { // one from before this site joined is taken as finished
+	} else {
+		// An announcement counts as loading while the key to decrypt it has yet to arrive. An announcement from before this
+		// site joined counts as finished.
 		a.loading = t.LacksKey(&r) && !t.Config.Keyring.IsWithheld(&r.Op)
 	}
 	a.loading = a.loading && t.Config.Pacts[key.Pact].IsMember(a.site)
@@ -63,12 +76,14 @@ func ownAnnouncement(t *txn.Txn, system string) (announcement, error) {
 	return readAnnouncement(t, loadKey(t, system))
 }
 
-// earlier returns the announcements of other systems that go before own, which may be zero.
+// earlier returns the announcements of the other systems that go before the announcement own. If both systems are still
+// loading, the order in the feed decides. Any other announcement counts as earlier, so a zero own selects all announcements.
 func earlier(t *txn.Txn, system string, own *announcement) (all []announcement, err error) {
 	key := loadKey(t, system)
 	names, err := localfeed.FieldsOf(t.Tx, key, func(f crdt.Field) bool {
 		site, other, ok := f.LoadOf()
-		isPeer := site == t.Config.Site && slices.Contains(t.Config.Systems[system].Peers, other) // it has no copies of this system's records
+		// A peer is another project of the same binding. It has no copies of this system's records, so it does not count.
+		isPeer := site == t.Config.Site && slices.Contains(t.Config.Systems[system].Peers, other)
 		return ok && f != key.Field && !isPeer
 	})
 	if err != nil {
@@ -86,8 +101,9 @@ func earlier(t *txn.Txn, system string, own *announcement) (all []announcement, 
 	return all, nil
 }
 
-// CameWithFirstLoad reports whether a row of a table was shared before its site had finished its first load, and so is
-// older than the sync. life is the op that shared the row.
+// CameWithFirstLoad reports whether a row of a table was shared before its site had finished its first load, and so is older
+// than the sync. life is the op that shared the row. Without a primary key, the load is taken to end assumedLoadTime after the
+// system was connected.
 func CameWithFirstLoad(t *txn.Txn, system string, life *crdt.Op) (bool, error) {
 	if !t.PactOf(system).PrimaryKey {
 		times, err := intents.LoadBackfillTimes(t, system)
@@ -103,7 +119,8 @@ func CameWithFirstLoad(t *txn.Txn, system string, life *crdt.Op) (bool, error) {
 	}), err
 }
 
-// announce emits the announcement of a system, unless it has one, and returns it.
+// announce emits a system's announcement, unless the system already has an announcement. It returns the announcement as it was
+// before the call, so the result is zero when the announcement is new.
 func announce(t *txn.Txn, system string) (announcement, error) {
 	own, err := ownAnnouncement(t, system)
 	if err != nil {
@@ -118,7 +135,8 @@ func announce(t *txn.Txn, system string) (announcement, error) {
 	}
 	if own.site == "" {
 		if last := st.GetAnnouncedMillis(); last <= t.Now && t.Now < last+t.Config.MaxRetryDelay().Milliseconds() {
-			return own, nil // the hub has refused it
+			// The announcement was emitted recently and is gone, so the hub has refused it. A later call tries again.
+			return own, nil
 		}
 		if err := emitAnnouncement(t, system, true); err != nil {
 			return own, err
@@ -127,6 +145,7 @@ func announce(t *txn.Txn, system string) (announcement, error) {
 	return own, update(t, system, func(st *state) { st.AnnouncedMillis = t.Now })
 }
 
+// emitAnnouncement publishes that a system's first load is about to begin or, if loading is false, has ended.
 func emitAnnouncement(t *txn.Txn, system string, loading bool) error {
 	sys := t.Config.Systems[system]
 	choice := string(sys.OnExisting)
@@ -138,7 +157,8 @@ func emitAnnouncement(t *txn.Txn, system string, loading bool) error {
 	return record.EmitAfter(t, system, plan.PolledOp(loadKey(t, system), v))
 }
 
-// finishIfShared ends the load of a system once its first listing is read and its existing records are shared.
+// finishIfShared ends the first load of a system once its first listing is read and its existing records are shared. It reports
+// whether the load has ended.
 func finishIfShared(t *txn.Txn, system string) (finished bool, err error) {
 	if scanned, err := pollInitialScan(t, system); err != nil || !scanned {
 		return false, err
@@ -155,11 +175,13 @@ func finishIfShared(t *txn.Txn, system string) (finished bool, err error) {
 			return false, err
 		}
 	}
-	t.WakeAt(t.Now) // for the tables that refer to this one
+	// Another step lets the tables go on that refer to this table.
+	t.WakeAt(t.Now)
 	return true, update(t, system, func(st *state) { st.Finished = true })
 }
 
-// MayRead reports whether a system may process its records. Only a table may not, until its links are restored and its turn has come.
+// MayRead reports whether a system may process its records. A table must first have its links restored. A system with a primary
+// key must also wait for its turn. Any other system may always read.
 func MayRead(t *txn.Txn, system string) (bool, error) {
 	if t.Config.Systems[system].Capabilities.Table {
 		if st, err := waits.LoadSystemState(t.Tx, system); err != nil || st.Generation != t.Self.Generation {
@@ -172,12 +194,15 @@ func MayRead(t *txn.Txn, system string) (bool, error) {
 	return hasTurn(t, system)
 }
 
+// hasTurn reports whether a table has been given its turn, or has already finished its first load.
 func hasTurn(t *txn.Txn, system string) (bool, error) {
 	st, err := loadExisting(t, system)
 	return st.GetFinished() || phaseOf(st) == model.PhaseFirst, err
 }
 
-// advanceTable is Advance for a primary key.
+// advanceTable is [AdvanceExisting] for a table with a primary key. It gives the table its turn when awaitTurn allows that, or
+// when the feed has shown no running load for maxTurnWait. It also ends the table's first load when all existing rows are
+// shared.
 func advanceTable(t *txn.Txn, system string, st *state) error {
 	if finished, err := finishIfShared(t, system); err != nil || finished || phaseOf(st) == model.PhaseFirst {
 		return err
@@ -199,11 +224,13 @@ func advanceTable(t *txn.Txn, system string, st *state) error {
 			return err
 		}
 	}
-	t.WakeAt(t.Now) // for the other tables of its cycle
+	// Another step lets the other tables of this table's cycle go on.
+	t.WakeAt(t.Now)
 	return update(t, system, func(st *state) { st.Phase = string(model.PhaseFirst) })
 }
 
-// firstOfCycle returns the table with the smallest record type among system and those that form a cycle of foreign keys with it.
+// firstOfCycle returns the table that goes first among system and the tables that form a cycle of foreign keys with it. That is
+// the table whose record type has the smallest name.
 func firstOfCycle(t *txn.Txn, system string) string {
 	p, cycle := t.PactOf(system), []string{system}
 	first, smallest := system, p.Record
@@ -220,9 +247,13 @@ func firstOfCycle(t *txn.Txn, system string) string {
 	return first
 }
 
-// awaitTurn reports whether a table must not read its rows yet. It announces the table once those that precede it
-// are loaded, and the first of its cycle has its turn. The rows of a cycle wait for the listings of its other tables,
-// so two sites that each had the turn of one table would wait for each other.
+// awaitTurn reports whether a table must still wait before it reads its rows. The table waits for three things, in this order:
+//
+//  1. The tables that it refers to, outside its cycle of foreign keys, have finished their first loads.
+//  2. The first table of its cycle has its turn. The rows of a cycle wait for the listings of the cycle's other tables, so two
+//     sites that each had the turn for one of the tables would wait for each other.
+//  3. The hub has ordered the table's announcement, which awaitTurn emits at this point, and no earlier system is still
+//     loading.
 func awaitTurn(t *txn.Txn, system string) (bool, error) {
 	p, targets := t.PactOf(system), t.Config.Systems[system].KeyTargets
 	for i := range p.Fields {
@@ -250,8 +281,9 @@ func awaitTurn(t *txn.Txn, system string) (bool, error) {
 	return false, err
 }
 
-// InitialSyncPolicy returns the policy for the existing rows of a table that differ from the pact's. Without one of
-// its own, the table follows its only partner, so that it does not matter which site goes first.
+// InitialSyncPolicy returns the policy for the existing rows of a table that differ from the shared rows. A table without a
+// policy of its own mirrors the policy of its only partner, so that it does not matter which site goes first. For example, if
+// the partner's local rows win, the pact's rows win here. The result is "" if neither side has such a policy.
 func InitialSyncPolicy(t *txn.Txn, system string) (model.InitialSyncPolicy, error) {
 	if own := t.Config.Systems[system].OnInitialSync; own != "" {
 		return own, nil
@@ -262,7 +294,8 @@ func InitialSyncPolicy(t *txn.Txn, system string) (model.InitialSyncPolicy, erro
 	}[model.InitialSyncPolicy(partner.choice)], err
 }
 
-// onlyPartner returns the announcement of the other system in a pact of at most two sites, or zero.
+// onlyPartner returns the announcement of the only other system in the pact. It returns zero if the pact has more than two
+// sites, or if the number of other systems with an announcement is not exactly one.
 func onlyPartner(t *txn.Txn, system string) (a announcement, err error) {
 	others, err := earlier(t, system, &a)
 	if err != nil || len(others) != 1 || len(t.PactOf(system).Members) > 2 {

@@ -16,7 +16,21 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// isMarked reports whether a record existed in its system before it was bound. life is its lifecycle register.
+// This file handles the existing records of a type without a key, such as the tickets that two systems had before their sync
+// began. The agent cannot know whether the tickets on the two sides are copies of each other. [AdvanceExisting] takes each
+// system through the phases of model.Phase:
+//
+//   - The system whose announcement reaches the hub first shares its existing tickets (PhaseFirst).
+//   - A later system that has existing tickets too waits until its binding or an operator chooses to copy or to link
+//     (PhaseLater).
+//   - To copy, it shares its own tickets and creates the first system's tickets (PhaseCopy).
+//   - To link, it indexes its own tickets by number or by chosen fields (PhaseIndexing), matches the shared tickets with them
+//     (PhaseMatching), and then shares its tickets that have found no match (PhaseLinked).
+//
+// A record is parked while it is on a waiting list for one of these steps.
+
+// isMarked reports whether the site that shared a record has marked it as older than the sync. An unreadable mark counts too.
+// life is the record's lifecycle register.
 func isMarked(t *txn.Txn, life *crdt.Register) (bool, error) {
 	r, err := t.DesiredRegister(life.Op.Key.Sibling(crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
 	if err != nil || r.IsZero() {
@@ -26,7 +40,8 @@ func isMarked(t *txn.Txn, life *crdt.Register) (bool, error) {
 	return unreadable != nil || v.AsText() == model.ExistingMark, nil
 }
 
-// NoteUnread counts a listed record that is not read, if only its age keeps it from being shared.
+// NoteUnread is called for a listed record that the agent does not read. If only its age keeps the record from being shared, it
+// still counts as an existing record of the system, and is put on the list ExistingPassive.
 func NoteUnread(t *txn.Txn, system string, item connectors.Item) error {
 	sys := t.Config.Systems[system]
 	if !isGuarded(t, system) || sys.Manual {
@@ -39,7 +54,8 @@ func NoteUnread(t *txn.Txn, system string, item connectors.Item) error {
 		return err
 	}
 	if times, err := intents.LoadBackfillTimes(t, system); err != nil || times.ConnectedMillis == 0 {
-		return err // the lost store had the decision
+		// The store replaces a lost store, which had the decision.
+		return err
 	}
 	return list(t, system, model.ExistingPassive, model.KeyItem(item.Key))
 }
@@ -53,8 +69,8 @@ func hasNone(t *txn.Txn, system string) (bool, error) {
 	return !found, err
 }
 
-// AdvanceExisting continues with the existing records of a system that is ready to sync. isBackfilling is called to find out
-// whether a job is sharing further ones.
+// AdvanceExisting does the next step for the existing records of a system that is ready to sync. isBackfilling reports whether
+// a job is still sharing existing records.
 func AdvanceExisting(t *txn.Txn, system string, isBackfilling func() (bool, error)) error {
 	st, err := loadExisting(t, system)
 	if err != nil {
@@ -63,7 +79,8 @@ func AdvanceExisting(t *txn.Txn, system string, isBackfilling func() (bool, erro
 	if isGuarded(t, system) {
 		return advanceKeyless(t, system, isBackfilling)
 	}
-	if st.GetParked() { // the pact has a key by now
+	// The records were parked before the pact got a key, and no longer need a decision.
+	if st.GetParked() {
 		if err := wakeAll(t, system, parkedKinds...); err != nil {
 			return err
 		}
@@ -74,8 +91,10 @@ func AdvanceExisting(t *txn.Txn, system string, isBackfilling func() (bool, erro
 	return advanceTable(t, system, st)
 }
 
+// advanceKeyless is [AdvanceExisting] for a system that must choose between copying and linking.
 func advanceKeyless(t *txn.Txn, system string, isBackfilling func() (bool, error)) error {
-	if _, err := pollInitialScan(t, system); err != nil { // records that are listed later are new
+	// Note the end of the first listing, because the records that are listed later are new.
+	if _, err := pollInitialScan(t, system); err != nil {
 		return err
 	}
 	st, err := loadExisting(t, system)
@@ -116,15 +135,17 @@ func wakeAll(t *txn.Txn, system string, kinds ...model.ExistingKind) error {
 	return update(t, system, func(st *state) { st.Parked = false })
 }
 
+// enter moves a system to the phase p, and asks for another step.
 func enter(t *txn.Txn, system string, p model.Phase) error {
 	t.WakeAt(t.Now)
 	return update(t, system, func(st *state) { st.Phase = string(p) })
 }
 
-// holdID returns the record ID of the hold of a whole system.
+// holdID returns the record ID for a hold that concerns a whole system and no single record.
 func holdID() crdt.RecordID { return crdt.LeaseRecord() }
 
-// decide finds out whether a system goes first, and otherwise applies the configured choice or asks for one.
+// decide finds out whether a system goes first. A later system that has no existing records needs no decision. For any other
+// later system, it applies the configured choice, or opens a hold that asks an operator to choose.
 func decide(t *txn.Txn, system string, st *state) error {
 	if phaseOf(st) == model.PhaseUnknown && st.AnnouncedMillis != 0 {
 		own, err := announce(t, system)
@@ -135,7 +156,8 @@ func decide(t *txn.Txn, system string, st *state) error {
 		if err != nil {
 			return err
 		}
-		if len(others) == 0 || !own.loading { // a finished load is that of a lost store
+		// If the system's own load has already finished, a store that was lost since has done the load.
+		if len(others) == 0 || !own.loading {
 			return enter(t, system, model.PhaseFirst)
 		}
 		return enter(t, system, model.PhaseLater)
@@ -168,15 +190,18 @@ func decide(t *txn.Txn, system string, st *state) error {
 	})
 }
 
-// configuredChoice returns the choice in the binding, or else that of the only partner. A partner cannot have
-// records linked that this system would not share.
+// configuredChoice returns the choice in the system's binding. If the binding says to ask, it returns the choice of the only
+// partner, or else ChooseAsk. The partner's choice to link is ignored if this system has a backfill_before, because a partner
+// must not have records linked that this system would not share.
 func configuredChoice(t *txn.Txn, system string) (choice model.Choice, linkBy []crdt.Field, err error) {
 	sys := t.Config.Systems[system]
 	if sys.OnExisting != model.ChooseAsk {
 		return sys.OnExisting, sys.LinkBy, nil
 	}
 	partner, err := onlyPartner(t, system)
-	if choice = model.Choice(partner.choice); err != nil || choice != model.ChooseCopy && (choice != model.ChooseLink || !sys.BackfillBefore.IsZero()) {
+	choice = model.Choice(partner.choice)
+	mayFollowPartner := choice == model.ChooseCopy || choice == model.ChooseLink && sys.BackfillBefore.IsZero()
+	if err != nil || !mayFollowPartner {
 		return model.ChooseAsk, nil, err
 	}
 	for _, f := range partner.linkBy {
@@ -185,8 +210,9 @@ func configuredChoice(t *txn.Txn, system string) (choice model.Choice, linkBy []
 	return choice, linkBy, nil
 }
 
-// ChooseForExisting copies or links the existing records of a system. Linking matches equal values of the fields in linkBy, or
-// else equal numbers. If that is impossible, Choose changes nothing and returns the reason.
+// ChooseForExisting starts to copy or to link the existing records of a system. Linking matches records with equal values in
+// the fields linkBy, or with equal numbers if linkBy is empty. If a field cannot be used for linking, it changes nothing and
+// returns the reason as refusal.
 func ChooseForExisting(t *txn.Txn, system string, choice model.Choice, linkBy []crdt.Field) (refusal string, err error) {
 	next, names := model.PhaseCopy, []string{}
 	if choice == model.ChooseLink {
@@ -208,7 +234,8 @@ func ChooseForExisting(t *txn.Txn, system string, choice model.Choice, linkBy []
 	return "", enter(t, system, next)
 }
 
-// CopyUnlinked chooses copying for a system whose copies an operator links one by one, unless it has a choice.
+// CopyUnlinked is called when an operator links a system's existing copies by hand. It chooses copying for the records that
+// remain unlinked, unless the system has already chosen.
 func CopyUnlinked(t *txn.Txn, system string) error {
 	st, err := loadExisting(t, system)
 	if err != nil || !isGuarded(t, system) || !phaseOf(st).IsUndecided() {
@@ -218,14 +245,14 @@ func CopyUnlinked(t *txn.Txn, system string) error {
 	return err
 }
 
-// RecheckExisting reads some of the local records again that wait for the decision, because they may be gone.
+// RecheckExisting enqueues reads of up to maxWakeups local records that wait for the decision, because they may be gone.
 func RecheckExisting(t *txn.Txn, system string) error {
 	_, err := wake(t, system, model.ExistingWaiting)
 	return err
 }
 
-// AnnounceBackfill announces a system whose job is about to share old records, and reports whether the job may
-// begin. It waits for the hub's order, so that it can count the records as shared.
+// AnnounceBackfill announces a system whose job is about to share old records, and reports whether the job may begin. The job
+// waits until the hub has ordered the announcement, so that the job can count the records as shared.
 func AnnounceBackfill(t *txn.Txn, system string) (ready bool, err error) {
 	st, err := loadExisting(t, system)
 	if err != nil || !isGuarded(t, system) || phaseOf(st) != model.PhaseUnknown {
@@ -235,7 +262,7 @@ func AnnounceBackfill(t *txn.Txn, system string) (ready bool, err error) {
 	return false, err
 }
 
-// advanceIndexing reads the existing local records, which indexes them.
+// advanceIndexing has the existing local records read, which indexes them. When all are read, the system starts matching.
 func advanceIndexing(t *txn.Txn, system string) error {
 	if done, err := wake(t, system, model.ExistingWaiting, model.ExistingPassive); err != nil || !done {
 		return err
@@ -249,7 +276,8 @@ func advanceIndexing(t *txn.Txn, system string) error {
 	return enter(t, system, model.PhaseMatching)
 }
 
-// advanceMatching waits until each existing record of the other systems has been matched.
+// advanceMatching enqueues the existing records of the other systems, to be matched with the indexed local records. The system
+// enters PhaseLinked when the earlier systems have finished their loads, and no shared record is untried or held as unmatched.
 func advanceMatching(t *txn.Txn, system string) error {
 	if done, err := wake(t, system, model.ExistingIncoming); err != nil || !done {
 		return err
@@ -277,7 +305,8 @@ func advanceMatching(t *txn.Txn, system string) error {
 	return enter(t, system, model.PhaseLinked)
 }
 
-// localDigest returns the ID under which a local record is indexed for linking. ok is false if a value is missing.
+// localDigest returns the ID under which a local record is indexed for linking. The ID is a hash of the fields linkBy, or of
+// the record's number if linkBy is empty. ok is false if a field has no value in the pact's form, or if all fields are null.
 func localDigest(t *txn.Txn, rc *plan.Context, linkBy []string) (digest crdt.RecordID, ok bool) {
 	if len(linkBy) == 0 {
 		return t.NaturalID(rc.Pact, []value.Value{value.Text(rc.LocalName())}), true
@@ -293,7 +322,8 @@ func localDigest(t *txn.Txn, rc *plan.Context, linkBy []string) (digest crdt.Rec
 	return t.NaturalID(rc.Pact, values), slices.ContainsFunc(values, func(v value.Value) bool { return !v.IsNull() })
 }
 
-// sharedDigest is localDigest for a shared record. Its number is the one that its origin has published.
+// sharedDigest is localDigest for the shared record with the lifecycle register life. It uses the number that the site which
+// shared the record has published. ok is false if that number is needed and is missing or unreadable.
 func sharedDigest(t *txn.Txn, rc *plan.Context, life *crdt.Register, linkBy []string) (digest crdt.RecordID, ok bool, err error) {
 	var values []value.Value
 	for _, f := range linkBy {
@@ -325,7 +355,8 @@ func sharedDigest(t *txn.Txn, rc *plan.Context, life *crdt.Register, linkBy []st
 	return t.NaturalID(rc.Pact, []value.Value{number.At(0)}), true, nil
 }
 
-// SettleExisting ends the hold of a shared record that could not be matched, because it is linked, matched or deleted now.
+// SettleExisting ends the hold of a shared record that could not be matched. It is called when the record has been linked,
+// matched or deleted.
 func SettleExisting(t *txn.Txn, system string, id crdt.RecordID) error {
 	if removed, err := unlist(t, system, model.ExistingUnmatched, model.RecordItem(id)); err != nil || !removed {
 		return err

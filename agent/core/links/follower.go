@@ -10,15 +10,19 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A follower is linked to a placeholder record, which has no lifecycle and so is created nowhere. Its link
-// register, shadow, holds and intents are those of any linked record. Only its values come from another.
+// A follower is a further local ticket that receives the status and comments of a shared record, and sends nothing. For
+// example, several customers' tickets may follow one bug.
+//
+// A follower is linked to a placeholder record, which has no lifecycle and so is created nowhere. It has a link register, a
+// shadow, holds and intents like any linked record. Only its values come from elsewhere: from the record that it follows.
 
 // FollowerID returns the ID of the placeholder for a local record that follows the record id.
 func FollowerID(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) crdt.RecordID {
 	return txn.DeriveID(t, "follower", system, key, id.String())
 }
 
-// Follow makes a newly linked record a follower, unless f is zero. The caller must emit the link afterward.
+// Follow makes a newly linked record a follower of f. If f is zero, the record is no follower. The caller must emit the link
+// afterward.
 func Follow(t *txn.Txn, system string, sh *shadow.Record, f shadow.Followed) error {
 	if sh.Follows = f; !sh.IsFollower() {
 		return nil
@@ -43,7 +47,8 @@ func EnqueueFollowers(t *txn.Txn, key crdt.Key) error {
 	return nil
 }
 
-// Unfollow unlinks a follower, or another record, that has no write in flight.
+// Unfollow ends a link as if an operator had unlinked the record, and adds reason to the journal. The record is usually a
+// follower. No write of the record may be in flight.
 func Unfollow(t *txn.Txn, system string, sh *shadow.Record, reason string) error {
 	in, err := intents.Load(t, system, sh.ID)
 	if err == nil && in != nil {

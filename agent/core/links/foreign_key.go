@@ -16,6 +16,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file makes a row wait for the targets of its foreign keys, as an order waits for its customer. [NewTarget] finds the
+// target that a local row waits for before it is sent. [MissingKeyTarget] and [OutdatedKeyTargets] find the targets that a
+// shared row waits for before it is written.
+//
+// Each site assigns primary keys by itself, so several shared records may have one key. The first of them is the key's owner,
+// and the others are rivals; see [Owner]. A key is represented by its natural ID, a hash of its value.
+
 const (
 	// maxCycleSearch limits the records that the search for a cycle visits.
 	maxCycleSearch = 100
@@ -26,10 +33,12 @@ const (
 // A target is the row that a foreign key names.
 type target struct {
 	plan.ForeignKey
+	// natural is the natural ID of the row's primary key.
 	natural crdt.RecordID
 }
 
-// isLinked reports whether a system has linked a row with the key of g, and returns the key's owner.
+// isLinked reports whether the target's system has linked a row with the key of g, and returns the key's owner. If the key has
+// an owner, only the owner's link counts. Otherwise the link of any rival counts whose row is not deleted.
 func isLinked(t *txn.Txn, g target) (linked bool, owner crdt.RecordID, err error) {
 	owner, rivals, err := Owner(t, t.PactOf(g.System), g.natural)
 	if err != nil {
@@ -46,7 +55,8 @@ func isLinked(t *txn.Txn, g target) (linked bool, owner crdt.RecordID, err error
 	return false, owner, nil
 }
 
-// newTargets returns the targets of a local row, other than itself. Of a linked row, only edits count.
+// newTargets returns the targets of the foreign keys of the local row in rc, other than the row itself. For a linked row, it
+// returns only the targets of the foreign keys that were edited.
 func newTargets(t *txn.Txn, rc *plan.Context) (all []target) {
 	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
 		if rc.Shadow != nil {
@@ -68,7 +78,8 @@ func newTargets(t *txn.Txn, rc *plan.Context) (all []target) {
 	return all
 }
 
-// awaitLocalTarget is NewTarget for one target. The listing must have started at or after sinceMillis.
+// awaitLocalTarget reports whether the local row in rc must wait for the target g. It waits if the target's row is held, or
+// until a listing of the target's table is processed that started at or after sinceMillis. brief is true in the second case.
 func awaitLocalTarget(t *txn.Txn, rc *plan.Context, g target, sinceMillis int64) (waiting, brief bool, err error) {
 	if linked, _, err := isLinked(t, g); err != nil || linked {
 		return false, false, err
@@ -82,7 +93,8 @@ func awaitLocalTarget(t *txn.Txn, rc *plan.Context, g target, sinceMillis int64)
 		if err != nil || row.OutOfScope {
 			return false, false, err
 		}
-		if held && (h.Code != model.CodeRefWaiting || rc.Pact.Precedes(g.Field.To)) { // otherwise it may wait for this row
+		// A target in a cycle that waits for a reference may be waiting for this very row, so its hold does not count.
+		if held && (h.Code != model.CodeRefWaiting || rc.Pact.Precedes(g.Field.To)) {
 			return true, false, nil
 		}
 	}
@@ -90,6 +102,8 @@ func awaitLocalTarget(t *txn.Txn, rc *plan.Context, g target, sinceMillis int64)
 	return !listed, true, err
 }
 
+// pollListing reports whether the agent has processed a listing of a system that started at or after sinceMillis, which may be
+// firstListing.
 func pollListing(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
 	if sinceMillis == firstListing {
 		return pollInitialScan(t, system)
@@ -97,7 +111,7 @@ func pollListing(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
 	return waits.PollListingProcessed(t, system, sinceMillis)
 }
 
-// AdvanceForeignKeys enqueues the rows that have waited for a listing of a system, once it is processed.
+// AdvanceForeignKeys enqueues the rows that have waited for a listing of a system, once that listing is processed.
 func AdvanceForeignKeys(t *txn.Txn, system string) error {
 	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil || st.AwaitedMillis == 0 {
@@ -124,7 +138,8 @@ func WakeForeignKeys(t *txn.Txn, rc *plan.Context) error {
 	if more, err := refs.WakeByID(t, rc.System, natural); err != nil || !more {
 		return err
 	}
-	return waits.EnqueueKey(t, rc.System, rc.Rec.Key) // the next read wakes the rest
+	// The next read of the row wakes the remaining records.
+	return waits.EnqueueKey(t, rc.System, rc.Rec.Key)
 }
 
 // WakeByLink enqueues the records that have waited for another site to link the record of key.
@@ -154,17 +169,21 @@ func sharedTarget(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey
 	return target{k, t.NaturalID(t.PactOf(k.System), []value.Value{v})}, r, true, nil
 }
 
-// A blocker is a shared record for which another one waits.
+// A blocker is a shared record that another shared record waits for, because it is the target of a foreign key.
 type blocker struct {
-	system  string
-	id      crdt.RecordID
-	natural crdt.RecordID // of its key
-	// disputed means that it is linked here, but not at the site that set the foreign key, which means another row.
+	system string
+	id     crdt.RecordID
+	// natural is the natural ID of the blocker's primary key.
+	natural crdt.RecordID
+	// disputed is true if the site that set the foreign key has not linked the blocker, but has shared a rival. The
+	// foreign key then names a different row at that site than it would name here.
 	disputed bool
-	reason   string
+	// reason describes the blocker in the message of the hold.
+	reason string
 }
 
-// findBlocker returns what the foreign key k of the shared record id waits for, or nil.
+// findBlocker returns the shared record that the foreign key k of the shared record id waits for, or nil. That is the owner of
+// the key, if the owner has yet to be created here or is disputed.
 func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey) (*blocker, error) {
 	g, r, ok, err := sharedTarget(t, system, id, k)
 	if err != nil || !ok {
@@ -203,7 +222,8 @@ func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey)
 	return nil, nil
 }
 
-// leadsTo reports whether the create of b waits for that of the record goal. visited has the records seen so far.
+// leadsTo reports whether the create of b waits, directly or through other rows, for the create of the record goal. visited has
+// the records seen so far.
 func leadsTo(t *txn.Txn, b *blocker, goal crdt.RecordID, visited *[]crdt.RecordID) (bool, error) {
 	if b.id == goal || b.disputed || len(*visited) == maxCycleSearch || slices.Contains(*visited, b.id) {
 		return b.id == goal, nil
@@ -227,8 +247,10 @@ func leadsTo(t *txn.Txn, b *blocker, goal crdt.RecordID, visited *[]crdt.RecordI
 	return false, nil
 }
 
-// NewTarget returns the target of a new foreign key of the local row in rc that is held or has not been read, or nil. A target that a
-// whole listing does not show is missing, and delays nothing. old is the row's hold, and existing is true if the row is older than the sync.
+// NewTarget returns the target that the local row in rc must wait for, or nil. That is the target of a new or edited foreign
+// key, if the target is held or has not been read. A target that a whole listing does not show is missing, and delays nothing.
+//
+// old is the row's current hold. existing is true if the row is older than the sync.
 func NewTarget(t *txn.Txn, rc *plan.Context, old *model.Hold, existing bool) (*plan.Dependency, error) {
 	since := t.Now
 	switch {
@@ -254,11 +276,13 @@ func NewTarget(t *txn.Txn, rc *plan.Context, old *model.Hold, existing bool) (*p
 	return nil, nil
 }
 
+// dependency returns the wait for g to be linked. reason describes g in the message of the hold.
 func (g target) dependency(reason string) *plan.Dependency {
 	return &plan.Dependency{Field: g.Field.Name, Reason: reason, Underway: true, Until: []wait.Until{plan.SharedPlace(g.System, g.natural).Until(wait.Linked)}}
 }
 
-// AwaitListing applies a [plan.AwaitListing]; see [AdvanceForeignKeys].
+// AwaitListing makes a row wait for a listing of its target's table; see [plan.AwaitListing]. [AdvanceForeignKeys] ends the
+// wait.
 func AwaitListing(t *txn.Txn, a plan.AwaitListing) error {
 	if err := refs.Await(t, wait.Until{Owner: a.System, Event: wait.Listed}, a.Referrer); err != nil {
 		return err
@@ -268,16 +292,20 @@ func AwaitListing(t *txn.Txn, a plan.AwaitListing) error {
 	})
 }
 
+// dependency returns the wait of the foreign key k for b.
 func (b *blocker) dependency(k plan.ForeignKey) *plan.Dependency {
 	d := target{k, b.natural}.dependency(b.reason)
-	if b.disputed { // see WakeByLink
+	// The dispute also ends when the other site links the blocker; see WakeByLink.
+	if b.disputed {
 		d.Until = append(d.Until, plan.SharedPlace(b.system, b.id).Until(wait.Linked))
 	}
 	return d
 }
 
-// MissingKeyTarget returns the first target of a foreign key of the shared record id that is shared but not linked here, or nil. Rows of
-// a cycle do not wait for each other. With onlyDisputed, it returns one whose key means another row at the site that set it.
+// MissingKeyTarget returns the first target that the shared record id must wait for, or nil. That is the target of a foreign
+// key which is shared but not linked here, or is disputed. Rows of a cycle do not wait for each other.
+//
+// If onlyDisputed is set, it returns only a disputed target, whose key names another row at the site that set the foreign key.
 func MissingKeyTarget(t *txn.Txn, rc *plan.Context, id crdt.RecordID, onlyDisputed bool) (*plan.Dependency, error) {
 	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
 		b, err := findBlocker(t, rc.System, id, k)
@@ -317,7 +345,7 @@ func OutdatedKeyTargets(t *txn.Txn, rc *plan.Context) (all map[crdt.Field]*plan.
 	return all, nil
 }
 
-// ExplainRefusal sets MissingKeys and KeyRequired for the refused create in.
+// ExplainRefusal sets facts.MissingKeys and facts.KeyRequired for in, a create that the system has refused.
 func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, facts *plan.RefusedReferences) error {
 	for _, k := range plan.ForeignKeys(&t.Env, system) {
 		g, _, ok, err := sharedTarget(t, system, in.Record, k)
@@ -330,24 +358,26 @@ func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, facts *plan.Refu
 		if linked, owner, err := isLinked(t, g); err != nil {
 			return err
 		} else if !linked && owner != in.Record {
-			dead, err := isDead(t, g) // it is not on its way, so a row without it would stay wrong
+			// A dead target is not on its way, so a row that is created without the foreign key would stay wrong.
+			dead, err := isDead(t, g)
 			if err != nil {
 				return err
 			}
 			facts.MissingKeys = append(facts.MissingKeys, *g.dependency(""))
-			facts.KeyRequired = facts.KeyRequired || dead || k.Field.Required || k.Field.Column != nil && k.Field.Column.NotNull
+			isNotNull := k.Field.Column != nil && k.Field.Column.NotNull
+			facts.KeyRequired = facts.KeyRequired || dead || k.Field.Required || isNotNull
 		}
 	}
 	return nil
 }
 
-// isDead reports whether the rows with the key of g are deleted or no longer shared.
+// isDead reports whether shared records have the key of g, and all of them are deleted or no longer shared.
 func isDead(t *txn.Txn, g target) (bool, error) {
 	owner, former, err := Owner(t, t.PactOf(g.System), g.natural)
 	return owner.IsZero() && len(former) > 0, err
 }
 
-// DeadTargets returns the foreign keys of the row in rc whose targets are dead.
+// DeadTargets returns the foreign keys of the row in rc whose targets were shared, but are now deleted or no longer shared.
 func DeadTargets(t *txn.Txn, rc *plan.Context) (dead []crdt.Field, err error) {
 	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
 		natural, ok := k.LocalTarget(&t.Env, rc.System, rc.Rec.Fields)

@@ -14,7 +14,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// identifiersOf returns an ID for each element of the field f of a shared record, if the field has
+// This file recognizes two shared records as the same thing although their natural keys differ. An identifier is an element of
+// a field with pact.Field.Identifies, such as one of a contact's e-mail addresses. Before a shared record is created in a
+// system, [LoadSame] looks for linked records that have one of its identifiers.
+
+// identifiersOf returns a hash of each identifier in the field f of a shared record. It returns nil unless the field has
 // pact.Field.Identifies.
 func identifiersOf(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) (ids []crdt.RecordID, err error) {
 	if field, ok := p.Field(f); !ok || !field.Identifies {
@@ -31,7 +35,7 @@ func identifiersOf(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) (id
 	return ids, nil
 }
 
-// IndexIdentifiers indexes a shared record by the elements of its field f, if that identifies it.
+// IndexIdentifiers indexes a shared record by the identifiers in its field f. It does nothing if f has no identifiers.
 func IndexIdentifiers(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) error {
 	identifiers, err := identifiersOf(t, p, id, f)
 	if err != nil {
@@ -78,9 +82,11 @@ func findSameRecords(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (same []*sh
 	return same, field, nil
 }
 
-// localRecordIfSame returns the shadow of other if that record syncs here and still has one of the
-// identifiers of id. Two records that one system has side by side are not the same, and neither are two
-// whose merge was undone.
+// localRecordIfSame returns the shadow of the shared record other if that record is the same thing as the shared record id, and
+// otherwise nil. other must sync in this system, and its field f must still have one of the identifiers of id.
+//
+// Two records are not the same if some system has linked both of them. Neither are they the same if either record has been
+// merged, even if that merge was undone.
 func localRecordIfSame(t *txn.Txn, rc *plan.Context, id, other crdt.RecordID, f crdt.Field, identifiers []crdt.RecordID) (*shadow.Record, error) {
 	sh, err := t.LoadShadow(rc.System, other)
 	if err != nil || sh == nil || sh.State().IsDetached() || sh.State().IsPaused() {
@@ -107,7 +113,8 @@ func localRecordIfSame(t *txn.Txn, rc *plan.Context, id, other crdt.RecordID, f 
 	return sh, nil
 }
 
-// LoadSame sets the facts about the local records that the shared record id may be, under another natural key; see pact.Field.Identifies.
+// LoadSame sets the facts about the linked records that may be the same thing as the shared record id, under another natural
+// key.
 func LoadSame(t *txn.Txn, rc *plan.Context, id crdt.RecordID, facts *plan.SharedFacts) (err error) {
 	if facts.Same, facts.SameField, err = findSameRecords(t, rc, id); err != nil || len(facts.Same) == 0 {
 		return err

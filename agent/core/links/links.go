@@ -14,8 +14,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Link creates a shadow and closes the holds that the two records had while unlinked. generation is
-// the agent's, or 0 if the fields must be recovered as after a lost store.
+// This file makes and ends links. A link is a shadow in the store, which [Link] creates, and a link register at the hub, which
+// [Emit] writes. The link register has one of four values:
+//
+//   - a local key, for a linked record;
+//   - no key, for a record that may be linked or created again (emitNoKey);
+//   - a local key that is marked as unlinked, which is never linked again automatically ([EmitUnlink]);
+//   - null, for a record that has stopped syncing in this system ([EmitNullLink]). Only this value is readable by partners.
+
+// Link links the shared record id to the local record key, and returns the new shadow. It closes the holds that the two records
+// had while unlinked. generation is the agent's generation, or 0 if the fields must be recovered as after a lost store.
 //
 // A link grants nothing by itself: the record syncs only while [plan.Admit] admits it. See [Exempt].
 func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
@@ -40,8 +48,8 @@ func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, gener
 	return r, OpenAbsenceHolds(t, system, id)
 }
 
-// Exempt lets a newly linked record sync without matching the binding. The caller must have a [plan.Claim] to
-// that effect, and emit the link afterward.
+// Exempt lets a newly linked record sync even if it does not meet the binding's match, as for a copy that the agent has
+// created. The caller must have a [plan.Claim] that allows the exemption, and must emit the link afterward.
 func Exempt(t *txn.Txn, system string, sh *shadow.Record) {
 	sh.Exempt = true
 	t.MarkShadowDirty(system, sh)
@@ -56,14 +64,15 @@ func registerKey(t *txn.Txn, system string, id crdt.RecordID) crdt.Key {
 	return plan.RegisterKey(t.PactOf(system), id, crdt.LinkField(t.Config.Site, system))
 }
 
-// load returns the content of a record's link register, or zero if that is not readable.
+// load returns the content of a record's link register, or the zero Link if the register is not readable.
 func load(t *txn.Txn, system string, id crdt.RecordID) (model.Link, error) {
 	r, err := Register(t, system, id)
 	l, _ := t.OpenLink(&r)
 	return l, err
 }
 
-// Emit publishes a record's local key in its sealed link register, unless the link is implied.
+// Emit publishes a record's local key in its sealed link register. It sends nothing if the link is implied, which means that
+// the local key follows from the record's primary key.
 func Emit(t *txn.Txn, system string, sh *shadow.Record) error {
 	if implied, err := isImplied(t, system, sh); err != nil || implied {
 		return err
@@ -71,14 +80,14 @@ func Emit(t *txn.Txn, system string, sh *shadow.Record) error {
 	return EmitLinkValue(t, system, sh.ID, model.LinkOf(sh).Value())
 }
 
-// emitNoKey publishes that a record has no local key. Unlike after EmitUnlink, it may be linked or
+// emitNoKey publishes that a shared record has no local record. Unlike after EmitUnlink, the shared record may be linked or
 // created again automatically.
 func emitNoKey(t *txn.Txn, system string, id crdt.RecordID) error {
 	return EmitLinkValue(t, system, id, model.Link{}.Value())
 }
 
-// EmitLinkValue sets the link register of a record, unless only the shadow digest would change or
-// another agent has written it. See package model for the values.
+// EmitLinkValue sets the link register of a record. It does nothing if only the shadow digest would change, or if another agent
+// of this site has written the register. See model.Link for the values.
 func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value) error {
 	key := registerKey(t, system, id)
 	r, err := t.DesiredRegister(key)
@@ -116,8 +125,8 @@ func Revoke(t *txn.Txn, system string, sh *shadow.Record) error {
 	return emitNoKey(t, system, sh.ID)
 }
 
-// UnlinkIfDetached drops the link of an undeleted record whose local copy was deleted, so that the
-// record is created again.
+// UnlinkIfDetached is called for a shared record whose delete was undone. If the local copy has been deleted, it drops the
+// link, so that the copy is created again.
 func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
 	sh, err := t.LoadShadow(system, id)
 	if err != nil || sh == nil || !sh.State().IsDetached() {
@@ -126,9 +135,9 @@ func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
 	return unlinkRecord(t, system, sh)
 }
 
-// unlinkReusedKey ends the link of the record that had key before a create of record id received
-// it. That happens when a system reuses keys, as after it was restored from a backup. The record is
-// enqueued, so that lifecycle.CheckEarlierLink holds it.
+// unlinkReusedKey is called when the create of the shared record id has returned the local key. If another shared record is
+// still linked to that key, it ends that older link. That happens when a system reuses keys, as after it was restored from a
+// backup. The other shared record is enqueued, so that lifecycle.CheckEarlierLink holds it.
 func unlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) error {
 	sh, err := t.ShadowByKey(system, key)
 	if err != nil || sh == nil || sh.ID == id {
@@ -138,7 +147,8 @@ func unlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.Reco
 	if err != nil {
 		return err
 	}
-	if in != nil && in.State == plan.IntentInFlight { // its result will find no intent, and is ignored
+	// The result of the write in flight will find no intent and be ignored, so the write stops counting now.
+	if in != nil && in.State == plan.IntentInFlight {
 		if err := waits.AddInFlight(t, system, model.CallWrite, -1); err != nil {
 			return err
 		}
@@ -181,8 +191,8 @@ func cleanUpAfterUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
 	return StopSyncing(t, system, sh.ID)
 }
 
-// UnlinkKeepingEntries is like unlinkRecord but keeps the entry links. If the records are linked
-// again, those reveal which entries were deleted meanwhile.
+// UnlinkKeepingEntries is like unlinkRecord, but keeps the links of the record's comments and other entries. If the two records
+// are linked again, the entry links reveal which entries were deleted meanwhile.
 func UnlinkKeepingEntries(t *txn.Txn, system string, sh *shadow.Record) error {
 	if err := record.KeepTraceOfUnlink(t, system, sh); err != nil {
 		return err
@@ -193,12 +203,13 @@ func UnlinkKeepingEntries(t *txn.Txn, system string, sh *shadow.Record) error {
 	return cleanUpAfterUnlink(t, system, sh)
 }
 
-// EmitUnlink emits a sealed link value that marks key as unlinked from the record, which prevents
-// linking them again automatically.
+// EmitUnlink marks the local record key as unlinked from the shared record id, in the store and in the link register. The two
+// records are then not linked again automatically.
 func EmitUnlink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
 	return emitUnlink(t, system, id, model.Link{Key: key, Unlinked: true})
 }
 
+// emitUnlink is EmitUnlink with the whole link value l, which can also state that a merge has ended the link.
 func emitUnlink(t *txn.Txn, system string, id crdt.RecordID, l model.Link) error {
 	if err := replaceFormer(t, system, id, l.Key); err != nil {
 		return err
@@ -215,14 +226,15 @@ func emitUnlink(t *txn.Txn, system string, id crdt.RecordID, l model.Link) error
 	return emitAbsence(t, system, id, value.Null())
 }
 
-// UnlinkMarkerID returns the ID of a placeholder record. Its link register keeps a local key marked
-// as unlinked after the original record's register is overwritten.
+// UnlinkMarkerID returns the ID of the marker record of a local key. The marker record is a placeholder whose link register
+// keeps the key marked as unlinked. It is needed when the shared record that had the mark is linked to another local record,
+// because that overwrites the shared record's link register.
 func UnlinkMarkerID(t *txn.Txn, system string, key connectors.Key) crdt.RecordID {
 	return txn.DeriveID(t, "apart", system, key, "")
 }
 
-// preserveUnlink copies the link value old, which is about to be overwritten, to the key's marker
-// record if it still marks a key as unlinked.
+// preserveUnlink is called before the link value old is overwritten. If old marks a local key as unlinked, and that key is
+// still unlinked, it copies the mark to the key's marker record.
 func preserveUnlink(t *txn.Txn, system string, old model.Link) error {
 	key := old.Key
 	if !old.Unlinked {
@@ -249,11 +261,13 @@ func ClearUnlink(t *txn.Txn, system string, key connectors.Key) error {
 	return emitNoKey(t, system, id)
 }
 
-// LinkCreated applies a [plan.LinkCreated]. Unless publish is set, the caller must emit the link in the same step.
+// LinkCreated links the local record that a create has made; see [plan.LinkCreated]. If a.PublishLater is set, the caller must
+// emit the link in the same step.
 func LinkCreated(t *txn.Txn, system string, a plan.LinkCreated) error {
 	in, generation := a.Intent, t.Self.Generation
 	if in.MayExist {
-		generation = 0 // ops may have been lost: see plan.InitialScalar
+		// An earlier run may have created the record, and its ops may have been lost; see plan.InitialScalar.
+		generation = 0
 	}
 	in.Key, in.State = a.Key, plan.IntentDone
 	if err := unlinkReusedKey(t, system, a.Key, in.Record); err != nil {
@@ -264,7 +278,8 @@ func LinkCreated(t *txn.Txn, system string, a plan.LinkCreated) error {
 		return err
 	}
 	Exempt(t, system, sh)
-	for _, id := range []crdt.RecordID{in.Record, {}} { // the zero ID has the last search that failed
+	// Forget the searches for the fields that made creates fail. The last failed search is stored under the zero ID.
+	for _, id := range []crdt.RecordID{in.Record, {}} {
 		if err := waits.SetSearch(t, system, id, nil); err != nil {
 			return err
 		}

@@ -19,8 +19,14 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// SetMerged merges source into target, which has the lower ID, or undoes that merge. The caller has
-// checked that the site may do so, and that both records are live and have no open write.
+// This file merges two shared records that describe the same thing, such as two contacts for one person. The merge source gets
+// a register that names the merge target ([SetMerged]), and the source's newer values are copied to the target. Each agent then
+// moves the source's local record over to the target ([SyncMergeState]). Undoing the merge is called an unmerge.
+//
+// A user's merge of two tickets inside a system is a different matter; see [SetSurvivor].
+
+// SetMerged merges source into target, which has the lower ID. If merged is false, it undoes that merge. The caller has checked
+// that the site may do so, and that both records are live and have no open write.
 func SetMerged(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, merged bool) error {
 	val, line := value.Bytes(target[:]), journal.Line{Kind: journal.Linked, Note: "merged into " + target.String()}
 	if !merged {
@@ -40,10 +46,11 @@ func SetMerged(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, merged bo
 	return SyncMergeState(t, p, source, true)
 }
 
-// SyncMergeState updates the local links from a record's crdt.FieldMergedInto register, which names
-// its merge target or is null after an unmerge. firstSeen means that the register's version was not
-// processed before. An unmerge is applied only then: the feed may deliver it again, and an operator
-// may have unlinked the record in between.
+// SyncMergeState updates the local links from the crdt.FieldMergedInto register of source. The register names the merge target,
+// or is null after an unmerge.
+//
+// firstSeen is true if this version of the register was not processed before. An unmerge is applied only then, because the feed
+// may deliver it again, and an operator may have unlinked the record in between.
 func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, firstSeen bool) error {
 	target, everMerged, err := t.MergeTargetOf(p, source)
 	if err != nil || !everMerged || target.IsZero() && !firstSeen {
@@ -66,7 +73,8 @@ func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, firstSeen bo
 			return err
 		}
 		more, err := refs.WakeByID(t, system, source)
-		if err == nil && more { // WakeByID reached its limit; a scan wakes the remaining references
+		// WakeByID has reached its limit, so a scan must wake the remaining references.
+		if err == nil && more {
 			err = startRefRewrite(t, p, source)
 		}
 		if err != nil {
@@ -106,21 +114,22 @@ func ResumeMergeCopy(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
 	return waits.EnqueueInOtherSystems(t, "", p, target)
 }
 
+// mergedByThisAgent reports whether this agent has emitted the merge of source, and still has a system for its record type.
 func mergedByThisAgent(t *txn.Txn, p *pact.Pact, source crdt.RecordID) (bool, error) {
 	merge, err := t.DesiredRegister(plan.RegisterKey(p, source, crdt.FieldMergedInto))
 	return t.IsOwnAuthor(merge.Op.Author) && len(t.SystemsFor(p.Name, p.Record)) > 0, err
 }
 
-// copyMergedFields emits the source's newer values for the target, and reports whether there were
-// any. If byOperator is set, it emits them all in this step. Otherwise it works in batches, and
-// only after the feed has caught up: earlier copies come after the merge in the feed, and must not
-// be repeated.
+// copyMergedFields emits the source's newer values for the target, and reports whether it has emitted any value. If byOperator
+// is set, it emits all values in this step. Otherwise it works in batches, and only after the feed has caught up. The reason is
+// that values which were copied earlier follow the merge in the feed, and must not be copied again.
 func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, byOperator bool) (copied bool, err error) {
 	feed, err := localfeed.GetFeed(t.Tx, p.Name)
 	if err != nil {
 		return false, err
 	}
-	system := t.SystemsFor(p.Name, p.Record)[0] // an op needs a system, and any will do
+	// An op needs a system, and any system will do.
+	system := t.SystemsFor(p.Name, p.Record)[0]
 	for i := range p.Fields {
 		f := &p.Fields[i]
 		if f.Type.IsCollection() || !f.MayWrite(t.Config.Site) {
@@ -138,9 +147,12 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 		}
 		val, ok := txn.ReadableValue(t, p, &from)
 		current, known := txn.ReadableValue(t, p, &to)
-		newer := from.Op.Stamp > to.Op.Stamp // copy even an equal value, to beat an older edit that may be in flight
+		// Even an equal value is copied, so that it beats an older edit that may be in flight.
+		newer := from.Op.Stamp > to.Op.Stamp
 		if unsubscribes := txn.Prevails(t, &from); unsubscribes != txn.Prevails(t, &to) {
-			newer = unsubscribes && (newer || byOperator) // an opt-in of one record has not seen the other's unsubscribe
+			// Exactly one of the two records has an unsubscribe. It stays, because the other record's opt-in was made without
+			// seeing it.
+			newer = unsubscribes && (newer || byOperator)
 		}
 		if !ok || !newer {
 			continue
@@ -155,7 +167,8 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 			return false, err
 		}
 		if !byOperator && (!known || !current.Equal(val)) {
-			base = shadow.Version{} // without a base, the hub keeps the replaced value as a conflict
+			// Without a base, the hub keeps the replaced value as a conflict.
+			base = shadow.Version{}
 		}
 		if _, _, err := record.EmitOp(t, system, &plan.Op{
 			Key: at, Value: val, Base: base.Base(), Above: max(to.Op.Stamp, from.Op.Stamp),
@@ -168,8 +181,8 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 	return copied, nil
 }
 
-// relinkToMergeTarget links the local record of a merge source to the target. If the target already
-// has a local record, the source's is unlinked and held.
+// relinkToMergeTarget links the local record of a merge source to the target. If the target already has a local record, the
+// source's local record is unlinked and held instead.
 func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID) error {
 	sh, err := t.LoadShadow(system, source)
 	if err != nil {
@@ -179,7 +192,8 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 		if h, _, err := waits.LoadHold(t, system, source, ""); err != nil || h.Code == model.CodeMerged {
 			return err
 		}
-		return waits.CloseHold(t, system, source, "") // a hold on its create is obsolete
+		// The source is no longer created here, so a hold on its create is obsolete.
+		return waits.CloseHold(t, system, source, "")
 	}
 	in, err := intents.Load(t, system, source)
 	if err != nil {
@@ -196,7 +210,8 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 	writingSource := in != nil && in.AwaitsDriver()
 	creatingTarget := targetShadow == nil && targetIntent != nil
 	if writingSource || creatingTarget {
-		return waits.EnqueueSoon(t, system, model.RecordItem(source)) // RevisitLinked tries again
+		// RevisitLinked tries again when the item is due.
+		return waits.EnqueueSoon(t, system, model.RecordItem(source))
 	}
 	rival, err := rivalInMerge(t, system, source, target, targetShadow)
 	if err != nil {
@@ -234,8 +249,11 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 	return completeRelink(t, system, current, sh)
 }
 
-// rivalInMerge names the local record that keeps a merge source's from being linked to the target, or returns
-// "". sh is the target's shadow, or nil. A partner's merge does not override an operator's unlink.
+// rivalInMerge returns the name of a local record that already belongs to the merge target, and so keeps the source's local
+// record from being linked to the target. It returns "" if there is no such record. sh is the target's shadow, or nil.
+//
+// A local record that an operator has unlinked from the target counts if a partner has made the merge, because a partner's
+// merge does not override an operator's unlink.
 func rivalInMerge(t *txn.Txn, system string, source, target crdt.RecordID, sh *shadow.Record) (string, error) {
 	if sh != nil {
 		return string(sh.Key), nil
@@ -256,8 +274,8 @@ func rivalInMerge(t *txn.Txn, system string, source, target crdt.RecordID, sh *s
 	return string(link.Key), err
 }
 
-// enqueueIfMerged enqueues a newly linked record if it is a merge source. Its create may have been
-// open when the merge arrived.
+// enqueueIfMerged enqueues a newly linked record if the record is a merge source. That happens if its create was open when the
+// merge arrived.
 func enqueueIfMerged(t *txn.Txn, system string, id crdt.RecordID) error {
 	target, _, err := t.MergeTargetOf(t.PactOf(system), id)
 	if err != nil || target.IsZero() {
@@ -266,8 +284,8 @@ func enqueueIfMerged(t *txn.Txn, system string, id crdt.RecordID) error {
 	return waits.EnqueueRecord(t, system, id)
 }
 
-// RevisitLinked enqueues a read of a linked record, or completes its merge if that waited for a
-// write.
+// RevisitLinked enqueues a read of a linked record. If the record is a merge source, it completes the merge instead, which has
+// had to wait for a write.
 func RevisitLinked(t *txn.Txn, system string, sh *shadow.Record) error {
 	target, _, err := t.MergeTargetOf(t.PactOf(system), sh.ID)
 	if err != nil {
@@ -279,8 +297,8 @@ func RevisitLinked(t *txn.Txn, system string, sh *shadow.Record) error {
 	return relinkToMergeTarget(t, system, sh.ID, target)
 }
 
-// restoreUnmergedLink links an unmerged record to its previous local record, or enqueues its create. Any
-// member can undo a merge, so only a link that a merge has ended is restored.
+// restoreUnmergedLink links an unmerged record to its previous local record. Any member can undo a merge, so it restores only a
+// link that a merge has ended. Otherwise it enqueues the record, which may then be created.
 func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.RecordID) error {
 	link, err := load(t, system, id)
 	if err != nil {
@@ -303,9 +321,11 @@ func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.Record
 	return completeRelink(t, system, sh, previous)
 }
 
-// reclaimFromMerge unlinks a local record from the merge target that took it over, if any, and enqueues
-// the create of a new one for the target. It returns the state of the record's last link, or nil if an
-// operator has unlinked the record since the merge.
+// reclaimFromMerge frees the local record key after an unmerge. If the merge target has taken over the local record, it ends
+// that link, and enqueues the create of a new local record for the target.
+//
+// It returns the shadow of the link that it has ended. If the local record had no link, the result has only Exempt set. The
+// result is nil if an operator has unlinked the local record since the merge.
 func reclaimFromMerge(t *txn.Txn, p *pact.Pact, system string, key connectors.Key) (*shadow.Record, error) {
 	sh, err := t.ShadowByKey(system, key)
 	if err != nil {
@@ -335,8 +355,9 @@ func reclaimFromMerge(t *txn.Txn, p *pact.Pact, system string, key connectors.Ke
 	return sh, startRefRewrite(t, p, target)
 }
 
-// completeRelink publishes the new link sh of a local record, and enqueues its read. The link has no more
-// rights than the previous one.
+// completeRelink publishes the new link sh of a local record, and enqueues a read of the record. The new link has no more
+// rights than the link previous: it is exempt from the binding's match only if previous was exempt, and it stays out of scope
+// if previous was out of scope.
 func completeRelink(t *txn.Txn, system string, sh, previous *shadow.Record) error {
 	sh.Exempt = previous.Exempt
 	t.MarkShadowDirty(system, sh)

@@ -19,6 +19,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file matches records by their natural key, such as a contact's e-mail address. [MatchByKey] finds the shared record for
+// a local record, and [LoadKeyMatches] finds the local records for a shared record.
+//
+// A key is represented by its natural ID, a hash of its values, which the code calls natural. A shared record usually has the
+// natural ID as its record ID. An index lists the shared records that have another ID, for example because their key has
+// changed. A second index lists the unlinked local records by natural ID.
+
 // localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact
 // has no natural key or the record lacks part of it.
 func localNaturalKey(t *txn.Txn, rc *plan.Context) (natural crdt.RecordID, ok bool) {
@@ -29,7 +36,7 @@ func localNaturalKey(t *txn.Txn, rc *plan.Context) (natural crdt.RecordID, ok bo
 	return t.NaturalID(rc.Pact, values), true
 }
 
-// localKeyValues is localNaturalKey for the values of the key.
+// localKeyValues returns the values of a local record's natural key, in the pact's form. ok is as for localNaturalKey.
 func localKeyValues(rc *plan.Context) (values []value.Value, ok bool) {
 	for _, f := range rc.Pact.Key {
 		val, ok := model.PactValue(rc.Sys.Binding, f, rc.Rec.Fields)
@@ -55,8 +62,9 @@ func naturalKeyIn(t *txn.Txn, p *pact.Pact, id crdt.RecordID, load func(crdt.Key
 	return t.NaturalID(p, values), true, nil
 }
 
-// IndexNaturalKey indexes a record by its natural key, in the registers that load returns, if the register key is part of
-// that. Most records need no entry, because their ID is derived from that key.
+// IndexNaturalKey indexes a shared record by its natural key, after the register key has changed. It does nothing unless that
+// register is a field of the natural key. load returns the record's registers. Most records need no entry in the index, because
+// their ID is derived from their natural key.
 func IndexNaturalKey(t *txn.Txn, p *pact.Pact, key crdt.Key, load func(crdt.Key) (crdt.Register, error)) error {
 	if !slices.Contains(p.Key, key.Field) {
 		return nil
@@ -73,7 +81,8 @@ func IndexNaturalKey(t *txn.Txn, p *pact.Pact, key crdt.Key, load func(crdt.Key)
 func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *localfeed.Feed) error {
 	fields := slices.Clone(p.Key)
 	for _, view := range p.Views() {
-		if view.PrimaryKey { // it has other natural IDs
+		// A primary key gives other natural IDs than a natural key with the same fields, so it counts as a change.
+		if view.PrimaryKey {
 			fields = append(fields, "~"+crdt.Field(view.Record))
 		}
 	}
@@ -110,7 +119,8 @@ func otherRecordsWithKey(t *txn.Txn, p *pact.Pact, natural, except crdt.RecordID
 		return nil, err
 	}
 	if !p.PrimaryKey {
-		known = append(known, natural) // the index omits that ID
+		// The index omits the record whose ID is the natural ID itself.
+		known = append(known, natural)
 	}
 	slices.SortFunc(known, model.CompareIDs)
 	return store.Select(slices.Compact(known), func(id crdt.RecordID) (bool, error) {
@@ -122,10 +132,11 @@ func otherRecordsWithKey(t *txn.Txn, p *pact.Pact, natural, except crdt.RecordID
 	})
 }
 
-// MatchByKey returns the shared record that has a local record's natural key, and whether there is
-// one. It prefers an unlinked record, then one whose local record is gone. If there is none, the ID
-// is derived from the key. It is zero instead if the record has no natural key, or if the derived ID
-// belongs to a record whose key has since changed.
+// MatchByKey returns the shared record that has the natural key of the local record rc.Rec. If several shared records have the
+// key, it prefers a record without a link, and then a record whose local record is gone.
+//
+// known is false if no shared record has the key. id is then the ID under which to share rc.Rec, which is derived from the key.
+// id is zero if rc.Rec has no natural key, or if the derived ID belongs to a shared record whose key has since changed.
 func MatchByKey(t *txn.Txn, rc *plan.Context) (id crdt.RecordID, known bool, err error) {
 	natural, ok := localNaturalKey(t, rc)
 	if !ok {
@@ -162,9 +173,9 @@ func MatchByKey(t *txn.Txn, rc *plan.Context) (id crdt.RecordID, known bool, err
 	return best, true, nil
 }
 
-// MayMatchSealedKey reports whether a local record may have the natural key of a shared record whose
-// key fields wait for their encryption key. That is a record whose ID was derived from this natural
-// key or that had it before, or any record that the agent has not read since it began to catch up.
+// MayMatchSealedKey reports whether a local record may have the natural key of a shared record whose key fields the agent
+// cannot decrypt yet. Such a shared record may match if its ID was derived from this natural key, or if it had this natural key
+// before. It may also match any key if the agent has not read it since the agent began to catch up.
 func MayMatchSealedKey(t *txn.Txn, rc *plan.Context) (bool, error) {
 	waits, err := localfeed.CountKeyWaits(t.Tx, rc.Pact.Name)
 	if err != nil || waits.All == 0 {
@@ -189,8 +200,8 @@ func MayMatchSealedKey(t *txn.Txn, rc *plan.Context) (bool, error) {
 	return false, nil
 }
 
-// IndexUnlinked indexes an unlinked local record by its natural key. If the key changed or the
-// record was deleted, it enqueues the shared records that have the old key.
+// IndexUnlinked indexes an unlinked local record by its natural key. If the key changed or the record was deleted, it enqueues
+// the shared records that have the old key. outOfScope is true if the record does not meet the binding's match.
 func IndexUnlinked(t *txn.Txn, rc *plan.Context, outOfScope bool) error {
 	if len(rc.Pact.Key) == 0 {
 		return nil
@@ -219,7 +230,8 @@ func enqueueUnlinkedWithKey(t *txn.Txn, system string, natural crdt.RecordID) er
 	}
 	all, err := unlinkedWithKey(t, system, natural)
 	for i := 0; err == nil && i < len(all); i++ {
-		if err = waits.ResetBackoff(t, system, model.RecordItem(all[i])); err == nil { // the key was its reason
+		// The shared record was backing off because its natural key was taken, so the backoff ends now.
+		if err = waits.ResetBackoff(t, system, model.RecordItem(all[i])); err == nil {
 			err = waits.EnqueueRecord(t, system, all[i])
 		}
 	}
@@ -275,15 +287,19 @@ func LoadKeyMatches(t *txn.Txn, rc *plan.Context, id crdt.RecordID, facts *plan.
 	return err
 }
 
-// BlockedByKey returns the shared records without a local record that have the natural key of the unlinked record rc.Rec, unless an
-// earlier unlinked record has that too.
+// BlockedByKey returns the shared records that have no local record, and have the natural key of the unlinked record rc.Rec. If
+// several unlinked records have that natural key, only the first of them blocks, and the result is nil for the others. Shorter
+// local keys come first.
 func BlockedByKey(t *txn.Txn, rc *plan.Context) (blocked []crdt.RecordID, err error) {
 	natural, ok := localNaturalKey(t, rc)
 	if !ok {
 		return nil, nil
 	}
 	unlinked, err := shadow.ListUnlinked(t.Tx, rc.System, natural)
-	if key := rc.Rec.Key; err != nil || len(unlinked) > 0 && cmp.Or(cmp.Compare(len(unlinked[0].Key), len(key)), cmp.Compare(unlinked[0].Key, key)) < 0 {
+	comesEarlier := func(other connectors.Key) bool {
+		return cmp.Or(cmp.Compare(len(other), len(rc.Rec.Key)), cmp.Compare(other, rc.Rec.Key)) < 0
+	}
+	if err != nil || len(unlinked) > 0 && comesEarlier(unlinked[0].Key) {
 		return nil, err
 	}
 	return unlinkedWithKey(t, rc.System, natural)

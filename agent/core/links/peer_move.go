@@ -14,7 +14,12 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// TakeLink moves a link, with its shadow, entry links and open write, from a peer to rc's system.
+// This file handles a ticket that a user moves between two projects of one binding. Each project is a system, and the other
+// projects are its peers. The ticket keeps its local key, and so appears as an unlinked record in the new project. [Moves]
+// finds its link in the old project, and [TakeLink] takes that link over.
+
+// TakeLink moves a link, with its shadow, entry links and open write, from a peer to rc's system. old is the shadow in the
+// peer. It sets rc.Shadow.
 func TakeLink(t *txn.Txn, rc *plan.Context, peer string, old *shadow.Record) error {
 	sh, err := Link(t, rc.System, old.ID, old.Key, old.Generation)
 	if err != nil {
@@ -51,6 +56,7 @@ func TakeLink(t *txn.Txn, rc *plan.Context, peer string, old *shadow.Record) err
 	return Emit(t, rc.System, sh)
 }
 
+// moveIntent moves the open write of a record, if there is any, from one system to another system.
 func moveIntent(t *txn.Txn, from, to string, id crdt.RecordID) error {
 	in, err := intents.Load(t, from, id)
 	if err != nil || in == nil {
@@ -62,8 +68,8 @@ func moveIntent(t *txn.Txn, from, to string, id crdt.RecordID) error {
 	return intents.Save(t, to, in)
 }
 
-// moveRegisters withdraws what one system has published about a record. The other one gets its cutoff, and
-// publishes the rest when it syncs.
+// moveRegisters withdraws the number, the absence and the unshared mark that the system from has published about a record. It
+// copies the record's crdt.CutoffField to the system to. The system to publishes its other registers when it syncs the record.
 func moveRegisters(t *txn.Txn, from, to *plan.Context) error {
 	site := t.Config.Site
 	for _, f := range []crdt.Field{crdt.NumberField(site, from.System), crdt.AbsenceField(site, from.System)} {
@@ -92,7 +98,8 @@ func IsCopyInOtherPact(t *txn.Txn, rc *plan.Context) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		// Equal times distinguish one record from two with the same key in different systems.
+		// Two systems may use the same key for different records, so the times of creation must be equal too. The record is a
+		// copy if its record ID was not derived from its own local key.
 		if sh != nil && created != 0 && sh.Created == created && sh.ID != t.RecordID(other, sh.Key) {
 			return true, nil
 		}
@@ -119,6 +126,7 @@ func Moves(t *txn.Txn, rc *plan.Context) (moves []plan.Move, err error) {
 	return moves, nil
 }
 
+// describeMove sets the facts Busy, Absent, Merged and Queued of m, whose Peer and Shadow are set.
 func describeMove(t *txn.Txn, rc *plan.Context, m *plan.Move) (err error) {
 	if m.Busy, err = intents.WriteInFlight(t, m.Peer, m.Shadow.Key); err != nil || m.Busy {
 		return err

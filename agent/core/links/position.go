@@ -23,34 +23,44 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// A table with a log publishes no shadow digests. Its database keeps a position instead, which says how far the feed was applied
-// and the log was captured, and lists the records for which that is not true. A lost or stale store recovers in three steps:
+// This file recovers the links of a table after the agent's store was lost or restored from a backup. A table with a log
+// publishes no shadow digests. Its database keeps a position instead, which says how far the feed was written to the table, and
+// how far the table's log was read. The position also lists the unsettled records, for which that is not true, such as held
+// records. [CurrentPosition] computes the position.
+//
+// A lost or stale store recovers in three steps:
 //
 //  1. The poller loads the position; see [HandlePositionLoaded].
-//  2. [AdvanceRecovery] restores the implied links, and queues a read of every linked row.
-//  3. Each read is compared with the position; see [record.SavedShadowDigest]. [EndRecovery] follows the last.
+//  2. [AdvanceRecovery] restores the implied links, which follow from a row's key and have no link register. It queues a read
+//     of every linked row.
+//  3. Each read is compared with the position; see [plan.Planner.ShadowDigest]. [EndRecovery] follows the last read.
 
 const (
-	// maxUnsettled limits the records that a position lists. With more, the database keeps the previous one.
+	// maxUnsettled limits the records that a position lists. With more unsettled records, the database keeps its
+	// previous position.
 	maxUnsettled = 4000
-	// fewTables is the number of tables in a pact that may each read that many ops for their positions.
+	// fewTables is the number of tables in a pact that may each read maxUnsettled ops of the outbox for their
+	// positions.
 	fewTables = 32
 	// maxRecoveredPerStep limits the records of one step of a recovery.
 	maxRecoveredPerStep = 250
 )
 
-// CurrentPosition returns what the database of a table is to store now.
+// CurrentPosition returns the position that the database of a table is to store now. The result has no encoded position while
+// the table is recovering, has a write in doubt, or has too many unsettled records.
 func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) {
 	p := t.PactOf(system)
 	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil || p == nil {
 		return out, err
 	}
-	if !t.KeepsPosition(system) { // it may still have to load one, if it has kept one before
+	// A table that has kept a position before may still have to load it, so it is settled only in the store's generation.
+	if !t.KeepsPosition(system) {
 		return model.Position{Settled: st.Generation == t.Self.Generation}, nil
 	}
 	feed, err := localfeed.GetFeed(t.Tx, p.Name)
-	if err != nil || !feed.Ready() || feed.Reseed.Active || st.Generation != t.Self.Generation || st.RecoveryMillis != 0 {
+	isRecovering := st.Generation != t.Self.Generation || st.RecoveryMillis != 0
+	if err != nil || !feed.Ready() || feed.Reseed.Active || isRecovering {
 		return out, err
 	}
 	if checking, err := waits.IsCheckingRestore(t, system); err != nil || checking {
@@ -94,14 +104,14 @@ func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) 
 	return out, err
 }
 
-// listUnsettled returns the records of a system that are queued or held, or have unacknowledged ops. busy means that they
-// are too many, or cannot be listed.
+// listUnsettled returns the records of a system that are queued or held, wait for an encryption key, or have unacknowledged
+// ops. busy is true if there are too many such records, or if they cannot be listed now.
 func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, err error) {
 	p := t.PactOf(system)
 	if keys, err := localfeed.CountKeyWaits(t.Tx, p.Name); err != nil || keys.CatchUp > 0 {
 		return nil, true, err
 	}
-	// Each table reads the whole outbox, so many tables wait until that is short.
+	// Each table reads the whole outbox, so the tables of a pact with many tables wait until the outbox is short.
 	if st, err := outbox.GetState(t.Tx, p.Name); err != nil || len(p.Related) > fewTables && st.Len*uint64(len(p.Related)) > fewTables*maxUnsettled {
 		return nil, true, err
 	}
@@ -136,7 +146,8 @@ func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, e
 	return ids, len(ids) > maxUnsettled || max(len(sealed), len(unsent)) == maxUnsettled, err
 }
 
-// RecoveryOf reports whether a table is recovering. If so, since is the cursor in its position, unless that must be loaded.
+// RecoveryOf returns whether a table is recovering. Once the table's position is loaded, the result also has the position's
+// cursor.
 func RecoveryOf(t *txn.Txn, system string) (r model.Recovery, err error) {
 	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil || st.RecoveryMillis == 0 {
@@ -146,8 +157,8 @@ func RecoveryOf(t *txn.Txn, system string) (r model.Recovery, err error) {
 	return model.Recovery{Active: true, Loaded: saved != nil, Since: saved.GetPosition().GetCursor()}, err
 }
 
-// HandlePositionLoaded stores the position that a recovery waits for. One that is missing or belongs to another sync counts as
-// the start of the feed.
+// HandlePositionLoaded stores the position that a recovery waits for. A position that is missing or belongs to another sync
+// counts as the start of the feed.
 func HandlePositionLoaded(t *txn.Txn, e event.PositionLoaded) error {
 	p := t.PactOf(e.System)
 	if r, err := RecoveryOf(t, e.System); err != nil || p == nil || !r.Active || r.Loaded {
@@ -160,8 +171,9 @@ func HandlePositionLoaded(t *txn.Txn, e event.PositionLoaded) error {
 	return record.SaveRecovery(t, e.System, &agentv1.TableRecovery{Generation: t.Self.Generation, Position: position, LastMark: e.LastMark})
 }
 
-// AdvanceRecovery restores the links of a table if its store is new or stale, and publishes its table link. It reports whether
-// the system may go on. The feed must be caught up.
+// AdvanceRecovery restores the links of a table if the store is new or stale. If the table has implied links, it also publishes
+// the table link, the single link register that stands for all of them. ready is true if the system may go on syncing. The feed
+// must be caught up.
 func AdvanceRecovery(t *txn.Txn, system string) (ready bool, err error) {
 	if !t.Config.Systems[system].Capabilities.Table {
 		return true, nil
@@ -194,7 +206,8 @@ func AdvanceRecovery(t *txn.Txn, system string) (ready bool, err error) {
 	return true, waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.Generation, st.ImpliesLinks = t.Self.Generation, implies })
 }
 
-// restoreLinks does the next part of step 2, and reports whether that was the last. implied is set if the table has implied links.
+// restoreLinks does the next batch of step 2. done is true if no records are left. implied is true if the table has implied
+// links.
 func restoreLinks(t *txn.Txn, system string, implied bool) (done bool, err error) {
 	if err := waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.RecoveryMillis = t.Now }); err != nil {
 		return false, err
@@ -225,8 +238,9 @@ func restoreLinks(t *txn.Txn, system string, implied bool) (done bool, err error
 	return false, record.SaveRecovery(t, system, r)
 }
 
-// restoreImplied links a record that certainly had its row, and returns the new shadow, or nil. Any other record is matched with
-// the rows by its key, so that a different row with that key is not merged with it.
+// restoreImplied restores the implied link of a shared record that certainly had its row, and returns the new shadow. at is the
+// loaded position. It returns nil for any other shared record. Such a record is later matched by its key, so that a different
+// row with that key is not merged with it.
 func restoreImplied(t *txn.Txn, system string, id crdt.RecordID, at *agentv1.TablePosition) (*shadow.Record, error) {
 	if link, err := Register(t, system, id); err != nil || !link.IsZero() {
 		return nil, err
@@ -244,8 +258,8 @@ func restoreImplied(t *txn.Txn, system string, id crdt.RecordID, at *agentv1.Tab
 	return Link(t, system, id, key, 0)
 }
 
-// hadRow reports whether a system had the row of a record at a position or later, unless it is known to have deleted it. own is
-// the result of deriveKey.
+// hadRow reports whether a table had the row of a shared record at the position at, or later. It is false if the table is known
+// to have applied the record's delete. own is true if the record's ID shows that this table has shared the record.
 func hadRow(t *txn.Txn, system string, id crdt.RecordID, own bool, at *agentv1.TablePosition) (bool, error) {
 	p := t.PactOf(system)
 	life, err := t.Life(p, id)
@@ -258,8 +272,10 @@ func hadRow(t *txn.Txn, system string, id crdt.RecordID, own bool, at *agentv1.T
 	feed, err := localfeed.GetFeed(t.Tx, p.Name)
 	lifeApplied := plan.WasApplied(&t.Env, &feed, system, &life, at)
 	if err != nil || !plan.IsValidDelete(&life) {
-		return lifeApplied || own && life.Op.Base == crdt.Base{}, err
+		isFirstSharedHere := own && life.Op.Base == crdt.Base{}
+		return lifeApplied || isFirstSharedHere, err
 	}
+	// The record is deleted in the pact. Its lifecycle no longer shows when it was shared, but its first key field does.
 	first, err := t.DesiredRegister(plan.RegisterKey(p, id, p.Key[0]))
 	if err != nil || lifeApplied {
 		return false, err
@@ -268,8 +284,8 @@ func hadRow(t *txn.Txn, system string, id crdt.RecordID, own bool, at *agentv1.T
 	return created || own, err
 }
 
-// IsPresumed reports whether a link was restored from a position alone, and no read has confirmed it. If its row is missing,
-// that may never have been created.
+// IsPresumed reports whether the link of a row was restored from a position alone, and no read has confirmed it. If such a row
+// is missing, it may never have been created.
 func IsPresumed(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	sh, err := t.ShadowByKey(system, key)
 	if err != nil || sh == nil || sh.Generation != 0 {
@@ -282,11 +298,17 @@ func IsPresumed(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	return !plan.CameFrom(&t.Env, system, &life.Op), err
 }
 
-// EndRecovery ends the recovery of a table once all its rows are read. A search for absent rows has begun at beganMillis.
+// EndRecovery ends the recovery of a table once all its rows are read. beganMillis is the time at which the search for absent
+// rows began. A search that began before the links were restored does not count.
 func EndRecovery(t *txn.Txn, system string, beganMillis int64) error {
 	st, err := waits.LoadSystemState(t.Tx, system)
-	if err != nil || st.RecoveryMillis == 0 || st.Generation != t.Self.Generation || beganMillis < min(st.RecoveryMillis, t.Now) || st.ListedMillis == 0 {
+	if err != nil {
 		return err
+	}
+	awaitsReads := st.RecoveryMillis != 0 && st.Generation == t.Self.Generation // The recovery is in step 3.
+	beganTooEarly := beganMillis < min(st.RecoveryMillis, t.Now)
+	if !awaitsReads || beganTooEarly || st.ListedMillis == 0 {
+		return nil
 	}
 	if unread, err := waits.HasUnreadLinked(t, system); err != nil || unread {
 		return err

@@ -16,13 +16,17 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Each site assigns primary keys by itself, so two rows with one key may be different things. Rows that two
-// sites share at once therefore get different record IDs, and the hub merges nothing. The record that reached
-// the hub first owns the key. A system that is linked to another one gives that up, and its row is then compared
-// with the owner like any unlinked row.
+// This file matches rows by their primary key. Each site assigns primary keys by itself, so customer 42 in one database may not
+// be customer 42 in another database. Rows that two sites share at once therefore get different record IDs, and the hub merges
+// nothing.
+//
+// The shared record that reached the hub first owns the key, and the other shared records with that key are its rivals. A
+// system whose row is linked to a rival gives up that link. Its row is then compared with the owner like any unlinked row.
+//
+// A natural ID is a hash of the values of a key.
 
-// Owner returns the record that owns the primary key with the given natural ID, or zero if all records with
-// that key are deleted or no longer shared. rivals are the others.
+// Owner returns the shared record that owns the primary key with the given natural ID. owner is zero if all records with that
+// key are deleted or no longer shared. rivals lists all other shared records with the key, including deleted records.
 func Owner(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) (owner crdt.RecordID, rivals []crdt.RecordID, err error) {
 	all, err := recordsWithKey(t, p, natural)
 	if err != nil {
@@ -45,7 +49,8 @@ func Owner(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) (owner crdt.RecordID
 	return owner, slices.DeleteFunc(all, func(id crdt.RecordID) bool { return id == owner }), nil
 }
 
-// reachedHubFirst reports whether a precedes b in the feed. A pending op follows all that the feed has delivered.
+// reachedHubFirst reports whether a precedes b in the feed. An op that is still in the outbox follows all ops that the feed has
+// delivered. Ops of different epochs are compared by their stamps.
 func reachedHubFirst(a, b *crdt.Register) bool {
 	switch {
 	case a.Origin.IsZero() || b.Origin.IsZero():
@@ -56,8 +61,9 @@ func reachedHubFirst(a, b *crdt.Register) bool {
 	return a.Origin.Offset < b.Origin.Offset
 }
 
-// matchByPrimaryKey is [MatchByKey] for a primary key. A deleted record is revived only by the site that deleted
-// it, because two sites that revive it at once would merge their rows.
+// matchByPrimaryKey is [MatchByKey] for a primary key. It returns the key's owner if the key has an owner. Otherwise it returns
+// a record whose row this agent has deleted, so that the record is revived, or else an unused ID. Only the site that deleted a
+// record revives it, because two sites that revive it at once would merge their rows.
 func matchByPrimaryKey(t *txn.Txn, rc *plan.Context, natural crdt.RecordID) (id crdt.RecordID, known bool, err error) {
 	owner, rivals, err := Owner(t, rc.Pact, natural)
 	if err != nil || !owner.IsZero() {
@@ -85,12 +91,14 @@ func matchByPrimaryKey(t *txn.Txn, rc *plan.Context, natural crdt.RecordID) (id 
 	}
 }
 
-// rowID returns the ID of the row with a primary key that a table shares after n others with that key.
+// rowID returns the record ID for a row that a site's system shares. natural stands for the row's primary key. n is the number
+// of shared records that the system has already had with that key.
 func rowID(t *txn.Txn, p *pact.Pact, natural crdt.RecordID, site crdt.Site, system string, n int64) crdt.RecordID {
 	return t.NaturalID(p, []value.Value{value.Bytes(natural[:]), value.Text(string(site)), value.Text(system), value.Int(n)})
 }
 
-// IndexShared indexes a record that is being shared by its primary key and its identifiers, because a create may come before its echo in the feed.
+// IndexShared indexes a record that is being shared, by its primary key and by its identifiers (see pact.Field.Identifies). The
+// feed would index the record too, but a create may need the index before the feed has returned the record's ops.
 func IndexShared(t *txn.Txn, rc *plan.Context) error {
 	for i := range rc.Pact.Fields {
 		if err := IndexIdentifiers(t, rc.Pact, rc.Shadow.ID, rc.Pact.Fields[i].Name); err != nil {
@@ -107,7 +115,7 @@ func IndexShared(t *txn.Txn, rc *plan.Context) error {
 	return localfeed.IndexNaturalKey(t.Tx, rc.Pact.Name, natural, rc.Shadow.ID)
 }
 
-// ReleaseRow ends the link of a row for the given reason, and reads the row again as an unlinked one.
+// ReleaseRow ends the link of a row, and adds reason to the journal. The row is then read again as an unlinked row.
 func ReleaseRow(t *txn.Txn, system string, sh *shadow.Record, reason string) error {
 	t.AddJournalLine(t.PactOf(system).Name, sh.ID, journal.Line{Kind: journal.Unlinked, System: system, Note: "unlinked from " + string(sh.Key) + ": " + reason})
 	if err := Revoke(t, system, sh); err != nil {
@@ -116,7 +124,8 @@ func ReleaseRow(t *txn.Txn, system string, sh *shadow.Record, reason string) err
 	return waits.EnqueueItem(t, system, model.KeyItem(sh.Key), t.Now, true, model.CauseHint)
 }
 
-// ReleasePrimaryKey enqueues the rows and records that wait for a record which will not be created.
+// ReleasePrimaryKey is called for a shared record that will not be created in a system. It enqueues the unlinked rows with the
+// record's primary key, and the records whose foreign keys wait for that key.
 func ReleasePrimaryKey(t *txn.Txn, system string, id crdt.RecordID) error {
 	p := t.PactOf(system)
 	if !p.PrimaryKey {

@@ -19,6 +19,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file writes the references to a shared record again after a merge or an unmerge, which may give the record another local
+// key. It finds the references by scanning the pact's local feed, over several steps.
+
 // Limits per step on the registers scanned and the references rewritten. Each reference costs the
 // write of a whole shadow.
 const (
@@ -52,6 +55,8 @@ func AdvanceRefRewrite(t *txn.Txn) error {
 	return nil
 }
 
+// rewriteRefs continues the scan that the wait w stands for. It enqueues the records that refer to w's record, and then stores
+// how far the scan has come, or deletes w at the end.
 func rewriteRefs(t *txn.Txn, p *pact.Pact, w wait.Wait) error {
 	t.WakeAt(t.Now)
 	var found []crdt.Op
@@ -72,7 +77,8 @@ func rewriteRefs(t *txn.Txn, p *pact.Pact, w wait.Wait) error {
 	if err != nil {
 		return err
 	}
-	for i := range found { // clear the shadow's version, so that the next read writes the field
+	// Clear the version in each referring shadow, so that the field is written after the next read.
+	for i := range found {
 		if err := fields.ReplaceVersion(t, found[i].Key, found[i].ID(), shadow.Version{}); err != nil {
 			return err
 		}

@@ -12,8 +12,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// RestoreLink updates the store's links from one of this agent's link registers, since the store
-// may be new or stale.
+// This file recovers links after the agent's store was lost or restored from a backup. The feed delivers the link registers
+// that earlier runs of the agent wrote, and [RestoreLink] makes the store agree with each register.
+
+// RestoreLink updates the store's links from the system's link register at, because the store may be new or stale. It ignores a
+// register that the current run has written. If another agent of this site has written the register, it only notes that agent's
+// name.
 func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	r, err := t.DesiredRegister(at)
 	if err != nil || r.Op.Author == t.Author() {
@@ -29,10 +33,12 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	link, readable := t.OpenLink(&r)
 	key, unlinked := link.Key, link.Unlinked
 	if sh != nil && sh.Exempt && !link.Exempt && (readable || model.IsNullLink(t.Config.Keyring, &r)) {
-		sh.Exempt = false // the exemption ended during the time that the store has lost
+		// The record's exemption from the binding's match ended during the time that the store has lost.
+		sh.Exempt = false
 		t.MarkShadowDirty(system, sh)
 	}
-	if !readable { // out of scope, or sealed with the key of a lost store
+	// The register is null because the record is out of scope, or it is sealed with the key of a lost store.
+	if !readable {
 		if known, err := isRecognizableOutOfScope(t, system, &r); err != nil || known || sh != nil {
 			return err
 		}
@@ -42,7 +48,9 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	case key == "":
 		return nil
 	case sh == nil:
-	case !unlinked && (sh.Key == key || len(t.PactOf(system).Key) > 0): // a moved record inherits the shadow; see InheritLink
+	// The link is unchanged, or the record has a natural key. In the second case, the local record with the new key inherits
+	// the shadow when it is read; see InheritLink.
+	case !unlinked && (sh.Key == key || len(t.PactOf(system).Key) > 0):
 		return nil
 	default:
 		if ended, err := endStaleLink(t, system, sh); err != nil || !ended {
@@ -73,8 +81,9 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	return waits.EnqueueKey(t, system, key)
 }
 
-// vacateKey unlinks a local key from its record if that link is older than r, and reports whether
-// the key is free. The feed delivers that record's new link later.
+// vacateKey frees the local key that the link register r names, and reports whether the key is free. If the store links the key
+// to another shared record, it ends that link, unless the other record's link register is newer than r. The feed delivers the
+// other record's new link later.
 func vacateKey(t *txn.Txn, system string, key connectors.Key, r *crdt.Register) (bool, error) {
 	at := r.Op.Key
 	id, taken, err := t.RecordByKey(system, key)
@@ -97,7 +106,8 @@ func vacateKey(t *txn.Txn, system string, key connectors.Key, r *crdt.Register) 
 // reports false, and does nothing, while a write of the record is in flight.
 func endStaleLink(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	in, err := intents.Load(t, system, sh.ID)
-	if err != nil || in != nil && in.AwaitsDriver() { // a stale store writes nothing before it has read the feed
+	// A write in flight is not expected here, because a stale store writes nothing before it has read the feed.
+	if err != nil || in != nil && in.AwaitsDriver() {
 		return false, err
 	}
 	if in != nil {
@@ -108,9 +118,9 @@ func endStaleLink(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	return true, UnlinkKeepingEntries(t, system, sh)
 }
 
-// isRecognizableOutOfScope reports whether the link register r belongs to an out-of-scope record
-// that a rebuilt store can recognize when it returns: it has a correlation key, or this agent
-// shared it.
+// isRecognizableOutOfScope reports whether the link register r belongs to an out-of-scope record that a rebuilt store can
+// recognize when the record comes back into scope. That is possible if the system has correlation keys, or if this agent shared
+// the record.
 func isRecognizableOutOfScope(t *txn.Txn, system string, r *crdt.Register) (bool, error) {
 	if !model.IsNullLink(t.Config.Keyring, r) {
 		return false, nil

@@ -10,7 +10,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// linkedWithKey returns the shadows of the existing local records of a system that have a natural key.
+// This file handles rivals: two local records with the same natural key, such as two contacts with one e-mail address.
+
+// linkedWithKey returns the shadows of a system's linked records that have the natural key whose ID is natural. It leaves out
+// the local records that are deleted or missing.
 func linkedWithKey(t *txn.Txn, system string, natural crdt.RecordID) (linked []*shadow.Record, err error) {
 	all, err := recordsWithKey(t, t.PactOf(system), natural)
 	if err != nil {
@@ -33,8 +36,8 @@ func linkedWithKey(t *txn.Txn, system string, natural crdt.RecordID) (linked []*
 	return linked, nil
 }
 
-// wakeReferrersOfKey retries the references to the records with a natural key, after an unlinked record
-// that made it ambiguous has lost that key.
+// wakeReferrersOfKey is called when an unlinked local record no longer has a natural key. References to the linked records with
+// that key were ambiguous until then, so it enqueues the records that have such references.
 func wakeReferrersOfKey(t *txn.Txn, system string, natural crdt.RecordID) error {
 	if !refs.IsTarget(t, system) {
 		return nil
@@ -51,13 +54,16 @@ func wakeReferrersOfKey(t *txn.Txn, system string, natural crdt.RecordID) error 
 	return nil
 }
 
-// NeighborsRival returns another local record with the natural key of rc.Rec that the system of another pact has linked, if one of the
-// two bindings only links what the other creates.
+// NeighborsRival returns a rival of rc.Rec that a neighbor has linked, and the neighbor's name. A neighbor is a system that
+// syncs the same local records in another pact. Only a neighbor with the same key fields counts, and only if the neighbor or
+// rc's system is LinkOnly, and so just links the records that the other sync creates. rival is nil if there is no such rival.
 func NeighborsRival(t *txn.Txn, rc *plan.Context) (system string, rival *shadow.Record, err error) {
 	for _, system := range rc.Sys.NeighborNames() {
 		p := t.PactOf(system)
 		values, ok := localKeyValues(rc)
-		if !ok || p == nil || !slices.Equal(p.Key, rc.Pact.Key) || !rc.Sys.LinkOnly && !t.Config.Systems[system].LinkOnly {
+		hasSameKeyFields := p != nil && slices.Equal(p.Key, rc.Pact.Key)
+		eitherOnlyLinks := rc.Sys.LinkOnly || t.Config.Systems[system].LinkOnly
+		if !ok || !hasSameKeyFields || !eitherOnlyLinks {
 			continue
 		}
 		linked, err := linkedWithKey(t, system, t.NaturalID(p, values))

@@ -11,10 +11,11 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// When a user merges one local record into another, the survivor, the pact keeps both records. The
-// survivor's collections then contain the entries of both: entries that the merge carried over are
-// not exported again, and new entries of the merged record are written to the survivor. This
-// differs from an event.MergeCommand, which merges two shared records.
+// This file handles a user's merge of one ticket into another ticket of the same system, the survivor. The pact keeps both
+// shared records, and the survivor has the comments and files of both. Entries that the merge carried over are not shared
+// again, and new entries of the merged record are written to the survivor.
+//
+// This differs from an event.MergeCommand, which merges two shared records.
 
 // SetSurvivor stores the survivor of a merged record.
 func SetSurvivor(t *txn.Txn, system string, merged, survivor crdt.RecordID) error {
@@ -27,8 +28,9 @@ func SetSurvivor(t *txn.Txn, system string, merged, survivor crdt.RecordID) erro
 	return table.MergedRecords.At(system, table.ID(survivor), table.ID(merged)).Put(t.Tx, nil)
 }
 
-// restoreMerge gives a rebuilt store the merge that its own absence register reports. It
-// must be known before the survivor is read, or the copies there would count as new.
+// restoreMerge stores the survivor that the system's own absence register r names, if an earlier run of the agent has written
+// r. A rebuilt store must know the merge before the survivor is read. Otherwise the entries that the merge carried over would
+// count as new.
 func restoreMerge(t *txn.Txn, system string, r *crdt.Register) error {
 	a, _ := decodeAbsence(t, r)
 	if r.Op.Author == t.Author() || a.Survivor.IsZero() || a.Survivor == r.Op.Key.Record {
@@ -66,8 +68,8 @@ func MergedInto(t *txn.Txn, system string, survivor crdt.RecordID) ([]crdt.Recor
 	return table.MergedRecords.Range(system, table.ID(survivor)).IDs(t.Tx)
 }
 
-// rereadMergedInto queues a read of the records that were merged into one that stopped
-// syncing. The reads find their new survivor, or that there is none.
+// rereadMergedInto is called when a survivor stops syncing. It forgets the merges into that survivor, and queues a read of each
+// merged record. The read finds the merged record's new survivor, or that it has no survivor.
 func rereadMergedInto(t *txn.Txn, system string, survivor crdt.RecordID) error {
 	ids, err := MergedInto(t, system, survivor)
 	if err != nil {
@@ -112,8 +114,9 @@ func StopSyncing(t *txn.Txn, system string, id crdt.RecordID) error {
 	return rereadMergedInto(t, system, id)
 }
 
-// DiscoverMerge queues a read of a record whose entries appear in another, unless the
-// merge is known. A system need not list a merged record as changed.
+// DiscoverMerge queues a read of the ticket sh, because its entries have appeared in another ticket. A system need not list a
+// merged ticket as changed, so only a read shows the merge. It does nothing if the merge is already known, or if the ticket
+// does not sync.
 func DiscoverMerge(t *txn.Txn, system string, sh *shadow.Record) error {
 	survivor, err := SurvivorOf(t, system, sh.ID)
 	if err != nil {
@@ -128,8 +131,9 @@ func DiscoverMerge(t *txn.Txn, system string, sh *shadow.Record) error {
 	return waits.EnqueueKey(t, system, sh.Key)
 }
 
-// Merges returns the records with which each record of a pact was merged, in either direction, by an
-// operator or in one of this agent's systems. If the pact allows merges, it reads the whole local feed.
+// Merges returns, for each merged record of a pact, the records that it was merged with in either direction. It covers both an
+// operator's merges of shared records and users' merges in this agent's systems. If the pact has ever allowed merges, it reads
+// the whole local feed.
 func Merges(t *txn.Txn, p *pact.Pact) (map[crdt.Key][]crdt.RecordID, error) {
 	all := map[crdt.Key][]crdt.RecordID{}
 	add := func(view *pact.Pact, a, b crdt.RecordID) {

@@ -13,6 +13,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file suspends a link: it ends the link, but keeps the shadow and the open intent for later. That serves a merge that may
+// be undone, and a link that passes from a missing local record to its replacement ([InheritLink]).
+
 // suspendLink removes a link, but keeps its shadow and intent for resumeLink. No write of the record
 // may be in flight.
 func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
@@ -31,7 +34,9 @@ func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
 		if err := waits.CloseHold(t, system, sh.ID, f); err != nil {
 			return err
 		}
-		if h.Code == model.CodeCounterAmbiguous { // the only hold that a read would not open again
+		// A read would open every other hold again, but not the hold of an ambiguous counter. So the counter's value is dropped
+		// from the shadow, which tells resumeLink to open the hold.
+		if h.Code == model.CodeCounterAmbiguous {
 			sh.Fields.Set(f, shadow.Field{Version: field.Version})
 		}
 	}
@@ -71,7 +76,9 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 // the write.
 const unknownMark = "\x00"
 
-// InheritLink gives the local record in rc the link old of a missing one with the same natural key.
+// InheritLink moves a link from a missing local record, whose shadow is old, to the local record in rc, which has the same
+// natural key. It sets rc.Shadow. recreated is true if the record in rc is a new record, and false if the old record has only
+// moved.
 func InheritLink(t *txn.Txn, rc *plan.Context, old *shadow.Record, recreated bool) (err error) {
 	if err := suspendLink(t, rc.System, old); err != nil {
 		return err
@@ -82,8 +89,10 @@ func InheritLink(t *txn.Txn, rc *plan.Context, old *shadow.Record, recreated boo
 	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnInherited); err != nil {
 		return err
 	}
-	rc.Shadow.Exempt = false // the gate has admitted this record for its own values
-	if !recreated {          // it has moved, with its history
+	// The gate has admitted the record in rc for its own values, so it needs no exemption from the binding's match.
+	rc.Shadow.Exempt = false
+	// A record that has only moved keeps its history, so the rest of the shadow and the intent are still valid.
+	if !recreated {
 		return nil
 	}
 	rc.Shadow.HistoryID, rc.Shadow.Updated, rc.Shadow.Created = "", 0, 0
@@ -96,7 +105,8 @@ func InheritLink(t *txn.Txn, rc *plan.Context, old *shadow.Record, recreated boo
 	case in.AppliesDelete():
 		return intents.Delete(t, rc.System, in)
 	case in.IsEntryWrite():
-		in.State = plan.IntentInDoubt // it was written to the previous record
+		// The entry was written to the previous local record, so the new record may lack it.
+		in.State = plan.IntentInDoubt
 	}
 	return intents.Save(t, rc.System, in)
 }
