@@ -10,9 +10,11 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// rivalOf returns a second local record in scope that has the natural key of the linked record id, or "".
-// Which of the two got the link depends on the order in which they were read, so no reference resolves
-// to either of them.
+// This file finds ambiguous targets of references. A target is ambiguous if it has a rival: a second local record with the same
+// natural key, such as a second contact with the same e-mail address.
+
+// rivalOf returns the key of a second local record in scope that has the natural key of the linked record id, or "". Which of
+// the two local records got the link depends on the order in which they were read, so no reference resolves to either record.
 func rivalOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, error) {
 	p := t.PactOf(system)
 	if len(p.Key) == 0 || !shadow.MayHaveUnlinked(t.Tx) {
@@ -42,7 +44,7 @@ func FindReplacement(t *txn.Txn, system string, p *pact.Pact, id crdt.RecordID) 
 	return "", nil
 }
 
-// whyAmbiguous returns the end of a sentence about a target that has a rival, or "" if it has none.
+// whyAmbiguous returns the end of a sentence that explains why target is ambiguous, or "" if target has no rival.
 func whyAmbiguous(t *txn.Txn, target plan.Place) (string, error) {
 	var id crdt.RecordID
 	var err error

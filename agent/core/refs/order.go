@@ -16,12 +16,22 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file makes a new record wait for the records that it refers to. For example, an order is shared and created after its
+// customer. The record with the reference is the referrer, and the record that it points to is the target. [UnsharedTargets]
+// finds the target that a local record waits for before it is shared. [MissingTarget] finds the target that a shared record
+// waits for before it is created.
+//
+// A record type precedes another type if its records can always be created first, because no chain of references leads back. A
+// reference is ordered if it is required, or if its target's type precedes the referrer's type. A reference is essential if it
+// is required, or is part of an item in a list.
+
 const (
 	// maxCycleLength limits the search for a cycle of required references.
 	maxCycleLength = 100
 )
 
-// isUnderway reports whether the agent is about to link a record without anybody's help.
+// isUnderway reports whether the agent is about to link a record without anybody's help. That is so if the record is queued and
+// not missing, has an open write, or has a quiet hold for a reference or for a refused create.
 func isUnderway(t *txn.Txn, p plan.Place) (bool, error) {
 	state, queued, err := waits.LoadWork(t, p.System, p.Item)
 	if err != nil || queued && !state.Missing {
@@ -36,8 +46,9 @@ func isUnderway(t *txn.Txn, p plan.Place) (bool, error) {
 	return (h.Code == model.CodeRefWaiting || h.IsRefusedCreate()) && h.Quiet, err
 }
 
-// firstMissingTarget returns the first dependency that keeps a shared record from being created, or
-// nil. Its target is zero if a required reference has no value.
+// firstMissingTarget returns the first dependency that keeps a shared record from being created, or nil. It checks the ordered
+// references first, and then the parent. A target that is no longer shared counts only if the reference is essential. The
+// target of the result is zero if a required reference has no value.
 func firstMissingTarget(t *txn.Txn, referrer plan.Place) (*dependency, error) {
 	p, sys := t.PactOf(referrer.System), t.Config.Systems[referrer.System]
 	for _, r := range plan.MappedRefs(&t.Env, p, referrer.System) {
@@ -112,7 +123,8 @@ func isDeleted(t *txn.Txn, p plan.Place) (bool, error) {
 	return plan.IsValidDelete(&life), err
 }
 
-// isLeftOut reports whether a shared record is not in a system because its binding does not accept it, or a peer has it.
+// isLeftOut reports whether a shared record is not in a system because the system's binding does not accept the record, or
+// because the record belongs in another project of that binding.
 func isLeftOut(t *txn.Txn, p plan.Place) (bool, error) {
 	if t.Config.Systems[p.System].Intake == nil {
 		return false, nil
@@ -127,8 +139,8 @@ func isLeftOut(t *txn.Txn, p plan.Place) (bool, error) {
 	return placement.IsLeftOut(), err
 }
 
-// isNoLongerShared reports whether a record is deleted in the pact, its origin or this system has
-// stopped sharing it, or this system leaves it out.
+// isNoLongerShared reports whether a shared record is unavailable as a target in p's system. That is so if the record is
+// deleted in the pact, if its origin or this system has stopped sharing it, or if this system leaves it out.
 func isNoLongerShared(t *txn.Txn, p plan.Place) (bool, error) {
 	if unshared, err := isUnshared(t, p.System, p.ID()); err != nil || unshared {
 		return unshared, err
@@ -140,8 +152,8 @@ func isNoLongerShared(t *txn.Txn, p plan.Place) (bool, error) {
 	return end != nil, err
 }
 
-// whyStalled returns why the target of a shared record is not about to be created, as the end of a
-// sentence, or "" if it is.
+// whyStalled returns why the target of the shared record referrer is not about to be created, as the end of a sentence. It
+// returns "" if the target is about to be created.
 func whyStalled(t *txn.Txn, referrer, target plan.Place) (string, error) {
 	if cyclic, err := leadsTo(t, target, referrer); err != nil || cyclic {
 		return "needs this record first; change a reference of this cycle, or create one of the records by hand and link it", err
@@ -170,7 +182,7 @@ func whyStalled(t *txn.Txn, referrer, target plan.Place) (string, error) {
 	return "does not exist in system " + target.System + "; its timeline shows why", nil
 }
 
-// leadsTo reports whether the create of from waits for that of goal.
+// leadsTo reports whether the create of from waits, directly or through other records, for the create of goal.
 func leadsTo(t *txn.Txn, from, goal plan.Place) (bool, error) {
 	if t.PactOf(goal.System).Precedes(t.PactOf(from.System).Record) {
 		return false, nil
@@ -194,8 +206,11 @@ type dependency struct {
 	target plan.Place
 }
 
-// UnsharedTargets returns the unshared parent and the unshared targets of preceding types that the unlinked record in rc refers to, and the first one that it
-// has to wait for, or nil.
+// UnsharedTargets returns the records that the unlinked record in rc refers to, and that are not shared yet. It considers only
+// the record's parent and the targets of preceding types.
+//
+// first is the first of those targets that the record has to wait for, or nil. The record waits for a target that is about to
+// be shared, and for any target of an essential reference.
 func UnsharedTargets(t *txn.Txn, rc *plan.Context) (unshared []plan.Place, first *plan.Dependency, err error) {
 	b := rc.Sys.Binding
 	for _, r := range plan.MappedRefs(&t.Env, rc.Pact, rc.System) {
@@ -216,7 +231,8 @@ func UnsharedTargets(t *txn.Txn, rc *plan.Context) (unshared []plan.Place, first
 					return nil, nil, err
 				}
 			}
-			if unshared = append(unshared, at); first != nil || !target.Underway && !r.IsEssential() {
+			mustWait := target.Underway || r.IsEssential()
+			if unshared = append(unshared, at); first != nil || !mustWait {
 				continue
 			}
 			first = &plan.Dependency{Field: r.Field.Name, Reason: at.Describe(rc.Pact.Target(r.Ref)) + ", which ", Underway: target.Underway}
@@ -230,8 +246,9 @@ func UnsharedTargets(t *txn.Txn, rc *plan.Context) (unshared []plan.Place, first
 	return unshared, first, nil
 }
 
-// MissingTarget returns the first reference that keeps a shared record from being created, or nil. That is one whose target does not exist
-// here, if it is required, if the target's type precedes the record's own, or if it is a parent that is about to be created.
+// MissingTarget returns the first reference that keeps a shared record from being created, or nil. A reference whose target
+// does not exist here delays the create in three cases: the reference is required, the target's type precedes the record's
+// type, or the target is a parent that is about to be created.
 func MissingTarget(t *txn.Txn, system string, id crdt.RecordID) (*plan.Dependency, error) {
 	referrer := plan.SharedPlace(system, id)
 	d, err := firstMissingTarget(t, referrer)
@@ -243,7 +260,8 @@ func MissingTarget(t *txn.Txn, system string, id crdt.RecordID) (*plan.Dependenc
 		return missing, nil
 	}
 	reason, err := whyStalled(t, referrer, d.target)
-	if reason != "" && plan.IsParent(t.PactOf(system), d.Ref) { // a child can do without its parent
+	// The parent is not about to be created, and a child can do without its parent.
+	if reason != "" && plan.IsParent(t.PactOf(system), d.Ref) {
 		return nil, err
 	}
 	missing.Reason = d.target.Describe(t.PactOf(system).Target(d.Ref)) + ", which " + cmp.Or(reason, "is created first")

@@ -13,8 +13,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// isParentUnderway reports whether an unlinked child has to wait for its unshared parent, because the parent is about to
-// be read or shared. Some systems allow a cycle of parents, in which the last record does not wait.
+// This file handles a ticket's parent, such as the epic of a story. A child waits for a parent that is about to be shared or
+// created. A binding may also share all children of a shared parent; see [Following].
+
+// isParentUnderway reports whether an unlinked child has to wait for its unshared parent, because the parent is about to be
+// read or shared. Some systems allow a cycle of parents. So the child does not wait if the parent already waits for the child,
+// directly or through other records.
 func isParentUnderway(t *txn.Txn, parent, child plan.Place) (bool, error) {
 	waiting := []plan.Place{child}
 	for i := 0; i < len(waiting) && i < maxRefWakeups; i++ {
@@ -41,7 +45,7 @@ func isParentUnderway(t *txn.Txn, parent, child plan.Place) (bool, error) {
 	return unread || underway, err
 }
 
-// uncreatedParent returns the parent of a shared record if that does not exist in the record's system, and otherwise nil.
+// uncreatedParent returns the parent of a shared record if the parent does not exist in the record's system, and otherwise nil.
 func uncreatedParent(t *txn.Txn, child plan.Place) (*dependency, error) {
 	p := t.PactOf(child.System)
 	for _, r := range plan.MappedRefs(&t.Env, p, child.System) {
@@ -62,18 +66,20 @@ func uncreatedParent(t *txn.Txn, child plan.Place) (*dependency, error) {
 }
 
 // With model.System.ChildrenFollow, a local record is in scope while its parent is shared. Few systems list a child as changed
-// when its parent changes. So each child that has been read waits for the event that would change its scope: wait.Shared if its
-// parent is not shared, and otherwise wait.Unshared.
+// when its parent changes. So each child that has been read waits for the event that would change its scope. That event is
+// wait.Shared if the parent is not shared, and wait.Unshared if the parent is shared.
 
 // A Following describes the parent of a local record in a system whose children follow their parents. It is zero for a record
 // without a parent, and in any other system.
 type Following struct {
+	// Parent is the local key of the parent.
 	Parent connectors.Key
-	// IsShared means that the parent is linked and not deleted, and that no system has restricted it or taken it out of scope.
+	// IsShared is true if the parent is linked and not deleted, and no system has restricted it or taken it out of scope.
 	IsShared bool
 }
 
-// FollowingOf returns the Following of a record with the given local fields. known is false if they lack the parent.
+// FollowingOf returns the Following of a record with the given local fields. known is false if the fields do not show the
+// parent, so that only a read can tell.
 func FollowingOf(t *txn.Txn, system string, fields map[string]value.Value) (f Following, known bool, err error) {
 	sys := t.Config.Systems[system]
 	if !sys.ChildrenFollow {
@@ -86,6 +92,7 @@ func FollowingOf(t *txn.Txn, system string, fields map[string]value.Value) (f Fo
 	return f, known, err
 }
 
+// isSharedParent returns Following.IsShared for the local record key.
 func isSharedParent(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	sh, err := t.ShadowByKey(system, key)
 	if err != nil {
@@ -94,7 +101,8 @@ func isSharedParent(t *txn.Txn, system string, key connectors.Key) (bool, error)
 	if sh == nil || sh.State() != shadow.Synced || sh.IsFollower() {
 		return false, nil
 	}
-	// The copy of an epic stays linked when its original loses the label.
+	// The link is not enough, because the copy of an epic stays linked when its original leaves the scope, as by losing a
+	// label.
 	end, err := txn.SharingEnd(t, plan.RegisterKey(t.PactOf(system), sh.ID, ""), system)
 	return end == nil, err
 }
@@ -107,8 +115,8 @@ func (f Following) until(system string) wait.Until {
 	return plan.LocalPlace(system, f.Parent).Until(wait.Shared)
 }
 
-// MayFollow reports whether a listed record must be read, because its parent may bring it into scope. That is not so
-// if it has no parent, or waits for its unshared parent already.
+// MayFollow reports whether a listed record must be read, because its parent may bring it into scope. No read is needed if the
+// record has no parent, or if it already waits for its unshared parent to be shared.
 func MayFollow(t *txn.Txn, system string, key connectors.Key, fields map[string]value.Value) (bool, error) {
 	f, known, err := FollowingOf(t, system, fields)
 	if err != nil {
@@ -121,8 +129,9 @@ func MayFollow(t *txn.Txn, system string, key connectors.Key, fields map[string]
 	return !waiting, err
 }
 
-// FollowParents must be called after a read of a local record was synced. It makes the record wait for a change of its
-// parent's scope, and queues the children that wait for the scope which the record has now.
+// FollowParents must be called after a read of the local record rec was synced. As a child, rec then waits for a change of its
+// parent's scope. As a parent, rec wakes its children: if rec is shared, the children that wait for wait.Shared are queued, and
+// otherwise the children that wait for wait.Unshared.
 func FollowParents(t *txn.Txn, system string, rec *connectors.Record) error {
 	if !t.Config.Systems[system].ChildrenFollow {
 		return nil
@@ -149,5 +158,6 @@ func FollowParents(t *txn.Txn, system string, rec *connectors.Record) error {
 	if err != nil || !more {
 		return err
 	}
-	return waits.EnqueueKey(t, system, rec.Key) // the next read queues the rest
+	// The next read of the parent queues the remaining children.
+	return waits.EnqueueKey(t, system, rec.Key)
 }

@@ -15,10 +15,15 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file stores the waits of records whose references cannot be resolved yet, and ends those waits. The record with the
+// reference is the referrer, and the record that it points to is the target. For example, an order waits for the event
+// wait.Linked of its customer. A referrer that waits quietly also waits for wait.Stalled, which means that the target is no
+// longer on its way.
+
 // maxRefWakeups limits the referring records that one step enqueues for one target.
 const maxRefWakeups = 1000
 
-// holdID returns the ID under which the record has its holds while it is not linked.
+// holdID returns the ID under which the record p has its holds while it is not linked.
 func holdID(t *txn.Txn, p plan.Place) crdt.RecordID {
 	if p.IsShared() {
 		return p.ID()
@@ -26,8 +31,8 @@ func holdID(t *txn.Txn, p plan.Place) crdt.RecordID {
 	return t.RecordID(p.System, p.Item.Key())
 }
 
-// Await stores that referrer waits for an event. An unlinked referrer is woken only if it has the hold model.CodeRefWaiting or that of
-// a refusal.
+// Await stores that referrer waits for an event. When the event happens, a linked referrer is always woken. An unlinked
+// referrer is woken only if it has the hold model.CodeRefWaiting, or the hold of a refused write.
 func Await(t *txn.Txn, until wait.Until, referrer plan.Place) error {
 	row := until.At(0, subjectOf(referrer))
 	if known, err := row.Exists(t.Tx); err != nil || known {
@@ -36,8 +41,7 @@ func Await(t *txn.Txn, until wait.Until, referrer plan.Place) error {
 	return row.Put(t.Tx, nil)
 }
 
-// wakePending enqueues up to maxRefWakeups records that wait for target. more reports whether others
-// remain.
+// wakePending enqueues up to maxRefWakeups records that wait for the event until. more is true if further records remain.
 func wakePending(t *txn.Txn, until wait.Until) (more bool, err error) {
 	ended, more, err := until.End(t.Tx, maxRefWakeups)
 	if err != nil {
@@ -49,7 +53,8 @@ func wakePending(t *txn.Txn, until wait.Until) (more bool, err error) {
 			return false, err
 		}
 		if referrer.System != until.Owner {
-			t.WakeAt(t.Now) // this step may have scheduled that system already
+			// This step may already have scheduled the work of the referrer's system, so another step is needed.
+			t.WakeAt(t.Now)
 		}
 		if err := wake(t, referrer); err != nil {
 			return false, err
@@ -58,8 +63,8 @@ func wakePending(t *txn.Txn, until wait.Until) (more bool, err error) {
 	return more, nil
 }
 
-// wake enqueues a referring record if it is linked, or if it waits as a whole. Any other resolves its
-// references when it is created or shared.
+// wake enqueues a referrer if it is linked, or if the whole record is held for a reference or a refused write. Any other
+// referrer resolves its references when it is created or shared.
 func wake(t *txn.Txn, referrer plan.Place) error {
 	if referrer.IsShared() {
 		sh, err := t.LoadShadow(referrer.System, referrer.ID())
@@ -75,20 +80,21 @@ func wake(t *txn.Txn, referrer plan.Place) error {
 		return err
 	}
 	if h.Code != model.CodeRefWaiting {
-		_, err := waits.Release(t, h) // the system may have refused the create for lack of the reference
+		// The system may have refused the create because the reference was missing, so the create is retried.
+		_, err := waits.Release(t, h)
 		return err
 	}
 	return waits.EnqueueItem(t, referrer.System, referrer.Item, t.Now, true, model.CauseOther)
 }
 
-// WakeByID enqueues records whose references wait for the shared record id. more reports whether
-// others remain for a later call.
+// WakeByID enqueues the records whose references wait for the shared record id. more is true if further records remain for a
+// later call.
 func WakeByID(t *txn.Txn, system string, id crdt.RecordID) (more bool, err error) {
 	return wakePending(t, plan.SharedPlace(system, id).Until(wait.Linked))
 }
 
-// WakeReaders enqueues the records whose expressions read the shared record of key, which has changed. Those beyond
-// maxRefWakeups follow with their next read.
+// WakeReaders enqueues the records whose expressions read the shared record of key, which has changed. It enqueues at most
+// maxRefWakeups records for each system. The remaining records get the change with their next read.
 func WakeReaders(t *txn.Txn, key crdt.Key) error {
 	for _, system := range t.SystemsForKey(key) {
 		if len(t.Config.Systems[system].Derived) == 0 {
@@ -112,7 +118,8 @@ func WakeReferrers(t *txn.Txn, system string, sh *shadow.Record) error {
 			if err != nil {
 				return err
 			}
-			if more { // the next read wakes the rest
+			// The next read of the target wakes the remaining referrers.
+			if more {
 				return waits.EnqueueKey(t, system, sh.Key)
 			}
 		}
@@ -120,8 +127,9 @@ func WakeReferrers(t *txn.Txn, system string, sh *shadow.Record) error {
 	return nil
 }
 
-// WakeIfStalled must be called after a work item was processed. If its record is neither linked nor
-// on its way, it enqueues the records that wait for it quietly, so that they go on or alert.
+// WakeIfStalled must be called after a work item was processed. If the item's record is not on its way to being linked, it
+// enqueues the referrers that wait quietly for the record. Each referrer then goes on without the record, or alerts an
+// operator.
 func WakeIfStalled(t *txn.Txn, system string, it model.Item) error {
 	target := plan.Place{System: system, Item: it}
 	if !IsTarget(t, system) {
@@ -137,7 +145,8 @@ func WakeIfStalled(t *txn.Txn, system string, it model.Item) error {
 	if more, err := wakePending(t, target.Until(wait.Stalled)); err != nil || !more {
 		return err
 	}
-	return waits.EnqueueItem(t, system, it, t.Now, false, model.CauseHint) // to wake the rest
+	// Processing the item again wakes the remaining referrers.
+	return waits.EnqueueItem(t, system, it, t.Now, false, model.CauseHint)
 }
 
 // IsTarget reports whether any binding maps references to the records of a system.
@@ -149,7 +158,8 @@ func IsTarget(t *txn.Txn, system string) bool {
 	return t.Referenced(system).ByRef || slices.ContainsFunc(plan.MappedRefs(&t.Env, p, system), func(r plan.MappedRef) bool { return p.Target(r.Ref) == p.Record })
 }
 
-// childOrder is the order of a further wait for wait.Linked, which marks its subject as a child of the target.
+// childOrder marks a referrer as a child of its target. A child has a second wait for wait.Linked, which is stored with this
+// order.
 const childOrder = 1
 
 // IsAwaited reports whether a child, or a record of another type, refers to an unlinked local record.
@@ -161,7 +171,7 @@ func IsAwaited(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	return until.Any(t.Tx, func(subject string) bool { return table.Key(subject).Text(0) != system })
 }
 
-// ForgetTarget deletes the rows that name a deleted local record as the target of references.
+// ForgetTarget deletes the waits for a deleted local record, and the index of the records that refer to it.
 func ForgetTarget(t *txn.Txn, system string, key connectors.Key) error {
 	target := plan.LocalPlace(system, key)
 	for _, e := range []wait.Event{wait.Linked, wait.Stalled, wait.Shared} {
@@ -172,10 +182,10 @@ func ForgetTarget(t *txn.Txn, system string, key connectors.Key) error {
 	return table.Referrers.Range(system, target.Item.String()).Keys(t.Tx, func(row table.Key) error { return t.Tx.Delete(row) })
 }
 
-// subjectOf names the record in a wait.
+// subjectOf returns the text that names the record p as the subject of a wait.
 func subjectOf(p plan.Place) string { return string(table.Join(0, p.System, p.Item.String())) }
 
-// placeOf returns the subject of w.
+// placeOf reverses subjectOf: it returns the record that waits in w.
 func placeOf(w wait.Wait) (plan.Place, error) {
 	parts := table.Key(w.Subject)
 	item, err := model.ParseItem(parts.Text(1))

@@ -14,11 +14,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A system may delete or change a record along with the one that it refers to, and the agent would
-// send that as a user's change. So every ordered reference that was read or written is indexed by its
-// target. An entry is checked, and dropped if it is outdated, only when that target is to be deleted.
+// This file delays the delete of a record while other records refer to it. A system that deletes a customer may also delete or
+// change the customer's orders, and the agent would send that as a user's change. The order is the referrer, and the customer
+// is the target.
+//
+// So every foreign key and every ordered reference that was read or written is indexed by its target. A reference is ordered if
+// its target is created before the referrer; see [plan.IsOrdered]. An entry of the index is checked only when its target is to
+// be deleted, and is dropped then if it is outdated.
 
-// IndexTargets indexes the ordered references of the linked record in rc.
+// IndexTargets indexes the ordered references and the foreign keys of the linked record in rc.
 func IndexTargets(t *txn.Txn, rc *plan.Context) error {
 	for _, r := range plan.MappedRefs(&t.Env, rc.Pact, rc.System) {
 		for _, target := range orderedTargets(t, rc.System, r, rc.Rec.Fields) {
@@ -37,8 +41,8 @@ func IndexTargets(t *txn.Txn, rc *plan.Context) error {
 	return nil
 }
 
-// orderedTargets returns the records that r points to in the local values of a record in system. It
-// returns none if r is not ordered, or is a set, whose record does not depend on any one element.
+// orderedTargets returns the records that r points to in the local values of a record in system. It returns nil if r is not
+// ordered. It also returns nil for a set of references, because a record does not depend on any single element of a set.
 func orderedTargets(t *txn.Txn, system string, r plan.MappedRef, local map[string]value.Value) []plan.Place {
 	if r.Ref.Type == pact.TypeRefSet || !plan.IsOrdered(t.PactOf(system), r.Ref) {
 		return nil
@@ -46,21 +50,23 @@ func orderedTargets(t *txn.Txn, system string, r plan.MappedRef, local map[strin
 	return localTargets(t, system, r, local)
 }
 
-// FindReferrer describes a synced record that has an ordered reference to the local record in rc, which
-// therefore must not be deleted yet. It returns "" if there is none. more reports that it stopped
-// early, and must be called again in a later step.
+// FindReferrer looks for a synced record that has an ordered reference or a foreign key to the local record in rc. While such a
+// referrer exists, the record in rc must not be deleted. description names the referrer, or is "" if no referrer was found.
+// more is true if the search stopped early, and must be repeated in a later step.
 func FindReferrer(t *txn.Txn, rc *plan.Context) (description string, more bool, err error) {
 	description, more, err = findReferrerOf(t, plan.LocalPlace(rc.System, rc.Rec.Key))
 	if err != nil || description != "" || more || !IsKeyTarget(t, rc.System) {
 		return description, more, err
 	}
 	key := plan.ForeignKey{Field: rc.PactField(rc.Pact.Key[0]), System: rc.System}
-	if natural, ok := key.LocalTarget(&t.Env, rc.System, rc.Rec.Fields); ok { // foreign keys name the row by its natural ID
+	// Foreign keys are indexed under the natural ID of their target, which is a hash of its primary key.
+	if natural, ok := key.LocalTarget(&t.Env, rc.System, rc.Rec.Fields); ok {
 		return findReferrerOf(t, plan.SharedPlace(rc.System, natural))
 	}
 	return "", false, nil
 }
 
+// findReferrerOf is FindReferrer for the index entries under target. It drops the outdated entries that it passes.
 func findReferrerOf(t *txn.Txn, target plan.Place) (description string, more bool, err error) {
 	dropped := 0
 	err = table.Referrers.Range(target.System, target.Item.String()).Keys(t.Tx, func(row table.Key) error {
@@ -82,14 +88,15 @@ func findReferrerOf(t *txn.Txn, target plan.Place) (description string, more boo
 	return description, more, err
 }
 
-// findReference returns referrer, by its local key if it has one, if it may refer to target.
-// Otherwise it returns the zero place.
+// findReference checks whether the shared record referrer may still refer to target. If so, it returns the referrer, named by
+// its local key unless it has an open write. Otherwise it returns the zero place.
 func findReference(t *txn.Txn, referrer, target plan.Place) (none plan.Place, err error) {
 	p := t.PactOf(referrer.System)
 	if p == nil {
 		return none, nil
 	}
-	if !p.Precedes(t.PactOf(target.System).Record) { // deleted records of a cycle would wait for each other
+	// In a cycle, a referrer that is deleted in the pact does not count. Otherwise the deletes would wait for each other.
+	if !p.Precedes(t.PactOf(target.System).Record) {
 		if deleted, err := isDeleted(t, referrer); err != nil || deleted {
 			return none, err
 		}
@@ -105,7 +112,8 @@ func findReference(t *txn.Txn, referrer, target plan.Place) (none plan.Place, er
 		return none, err
 	}
 	for _, r := range plan.MappedRefs(&t.Env, p, referrer.System) {
-		h, _, err := waits.LoadHold(t, referrer.System, sh.ID, r.Field.Name) // the shadow lacks a held edit
+		// The shadow lacks a local edit that is held, so a field with such an edit may refer to any record.
+		h, _, err := waits.LoadHold(t, referrer.System, sh.ID, r.Field.Name)
 		if err != nil || h.Outgoing || slices.Contains(orderedTargets(t, referrer.System, r, sh.Field(r.Field.Name).Observed.Tuple().Map()), target) {
 			return plan.LocalPlace(referrer.System, sh.Key), err
 		}
@@ -118,8 +126,8 @@ func findReference(t *txn.Txn, referrer, target plan.Place) (none plan.Place, er
 	return none, nil
 }
 
-// RewriteReferrers makes the agent write the ordered references to a deleted local record again. Each write waits until
-// that record has been created anew.
+// RewriteReferrers makes the agent write the ordered references to the deleted local record target again. Each write waits
+// until the target has been created anew.
 func RewriteReferrers(t *txn.Txn, target plan.Place) error {
 	var referrers []plan.Place
 	err := table.Referrers.Range(target.System, target.Item.String()).Keys(t.Tx, func(row table.Key) error {
@@ -132,6 +140,8 @@ func RewriteReferrers(t *txn.Txn, target plan.Place) error {
 	return err
 }
 
+// rewriteReferences clears the shadow's version of each field in which referrer refers to target, and enqueues a read of
+// referrer. The fields then count as outdated.
 func rewriteReferences(t *txn.Txn, referrer, target plan.Place) error {
 	sh, err := t.LoadShadow(referrer.System, referrer.ID())
 	if err != nil {

@@ -1,15 +1,20 @@
 // Package refs finds the targets of references between records, and orders the records that depend on each other.
 //
-// A reference field identifies another record: by ID in the pact, and by local key in a system.
-// Bindings know only local keys. [LoadTargets] loads what package plan needs to translate between the two. The links of a record of
-// another type are those of another system; see model.System.Targets.
+// A reference field identifies another record, its target. The record with the field is the referrer. The pact identifies the
+// target by record ID, and a system identifies it by local key. Bindings know only local keys, so [LoadTargets] loads what
+// package plan needs to translate between IDs and keys. A target of another record type is linked in another system; see
+// model.System.Targets.
 //
-// A new record waits for the records of preceding types that it refers to (pact.Pact.Precedes):
-// [UnsharedTargets] at the site that has it, and [MissingTarget] at the others. A create also waits for the
-// target of a required reference, and both sites wait for a ticket's parent while that is on its way. Any other unresolved reference holds only its field, so two records
-// that refer to each other are created first and updated later. Each unresolved reference is stored,
-// and [WakeReferrers] enqueues its record once the target is synced. Deletes follow the reverse
-// order; see [FindReferrer].
+// A new record waits for some of its targets:
+//
+//   - It waits for the targets whose type precedes its own type (pact.Pact.Precedes), as an order waits for its customer.
+//     [UnsharedTargets] finds those targets at the site that has the record, and [MissingTarget] at the other sites.
+//   - A create also waits for the target of a required reference.
+//   - A ticket waits for its parent, at every site, while the parent is on its way.
+//
+// Any other unresolved reference holds only its own field. So two records that refer to each other are created first and
+// updated later. Each unresolved reference is stored, and [WakeReferrers] enqueues the referrer once the target is synced.
+// Deletes follow the reverse order; see [FindReferrer].
 //
 // The package owns table.Referrers and table.UnlinkMarks.
 //
@@ -31,8 +36,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// localKeyOf returns the record that id stands for, which differs if it was merged, and its local key
-// in a system. The key is "" if the record does not exist there, or is ambiguous; see rivalOf.
+// localKeyOf returns the shared record that id stands for, and that record's local key in a system. The shared record is id
+// itself, or the record that id was merged into. The key is "" if the record does not exist in the system, or if a second local
+// record has its natural key; see rivalOf.
 func localKeyOf(t *txn.Txn, system string, id crdt.RecordID) (crdt.RecordID, connectors.Key, error) {
 	mergeTarget, _, err := t.MergeTargetOf(t.PactOf(system), id)
 	if err != nil {
@@ -46,8 +52,8 @@ func localKeyOf(t *txn.Txn, system string, id crdt.RecordID) (crdt.RecordID, con
 	return id, key, err
 }
 
-// refTargetOf returns the ID to use in a reference to a local key, or zero. A merge source keeps
-// its own ID, because the merge may be undone.
+// refTargetOf returns the record ID to use in a reference to a local key, or zero if the local record is not shared. A local
+// record that a merge has unlinked keeps the ID of its merged record, because the merge may be undone.
 func refTargetOf(t *txn.Txn, system string, key connectors.Key) (id crdt.RecordID, err error) {
 	id, ok, err := t.RecordByKey(system, key)
 	if err != nil || ok {
@@ -98,8 +104,8 @@ func localTargets(t *txn.Txn, system string, r plan.MappedRef, local map[string]
 	return targets
 }
 
-// Resolve returns what a reference of referrer to a record resolves to. A local record that is not shared counts as underway if
-// [Request] would have it read.
+// Resolve returns what a reference from referrer to the record at resolves to. A local record that is not shared counts as
+// underway (about to be linked) if [Request] would have it read.
 func Resolve(t *txn.Txn, at, referrer plan.Place) (target plan.Target, err error) {
 	if at.IsShared() {
 		if target.ID, target.Key, err = localKeyOf(t, at.System, at.ID()); err != nil {
@@ -122,7 +128,8 @@ func Resolve(t *txn.Txn, at, referrer plan.Place) (target plan.Target, err error
 	return target, err
 }
 
-// resolveKey returns the record ID for a local key of a system, or zero if that is not shared, restricted or ambiguous.
+// resolveKey returns the record ID for a local key of a system. It returns zero if the local record is not shared, is
+// restricted, or is ambiguous.
 func resolveKey(t *txn.Txn, system string, key connectors.Key) (none crdt.RecordID, err error) {
 	id, err := refTargetOf(t, system, key)
 	if err != nil || id.IsZero() {
@@ -137,8 +144,10 @@ func resolveKey(t *txn.Txn, system string, key connectors.Key) (none crdt.Record
 	return id, nil
 }
 
-// needsRead reports whether the referrer has not asked for an unshared local record yet, and that record is its parent or is in another
-// system. No listing may be about to show such a record. An ambiguous record is not read, because that would wake the referrer again.
+// needsRead reports whether the unshared local record r.Target must be read for r.Referrer. The target must be read if it is
+// the referrer's parent or is in another system, because it may be that no listing will show it.
+//
+// Each referrer has a target read only once. An ambiguous target is not read, because the read would wake the referrer again.
 func needsRead(t *txn.Txn, r plan.RequestTarget) (bool, error) {
 	known, err := r.Target.Until(wait.Linked).At(0, subjectOf(r.Referrer)).Exists(t.Tx)
 	if err != nil {
@@ -151,7 +160,8 @@ func needsRead(t *txn.Txn, r plan.RequestTarget) (bool, error) {
 	return ambiguity == "", err
 }
 
-// Request applies a [plan.RequestTarget].
+// Request makes r.Referrer wait until r.Target is linked, and enqueues a read of the target if needsRead says so. See
+// [plan.RequestTarget].
 func Request(t *txn.Txn, r plan.RequestTarget) error {
 	target := r.Target
 	read, err := needsRead(t, r)
@@ -171,12 +181,14 @@ func Request(t *txn.Txn, r plan.RequestTarget) error {
 		return err
 	}
 	if !queued {
-		state.Cause = model.CauseHint // one read is enough if the record is not found
+		// With CauseHint, a read that does not find the record is not repeated.
+		state.Cause = model.CauseHint
 	}
 	return waits.EnqueueItem(t, target.System, target.Item, t.Now, true, state.Cause)
 }
 
-// isUnshared returns [plan.Target.Unshared] for the shared record id.
+// isUnshared reports whether the local record of the shared record id is out of scope or restricted; see
+// [plan.Target.Unshared].
 func isUnshared(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 	sh, err := t.LoadShadow(system, id)
 	return sh != nil && (sh.State().IsOutOfScope() || sh.State().IsRestricted()), err

@@ -29,8 +29,9 @@ func ReleaseTargets(t *txn.Txn, system string, id crdt.RecordID) error {
 	return nil
 }
 
-// ExplainRefusal sets TargetMissing and Arrived for the optional references that the refused create in left out. A system may require
-// one for some records, such as the parent of a subtask. blamed is the local field that its error names.
+// ExplainRefusal sets facts.TargetMissing and facts.Arrived for in, a create that the system has refused. It examines the
+// optional references that the create left out, because a system may require such a reference for some records, such as the
+// parent of a subtask. blamed is the local field that the system's error names.
 func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, blamed string, facts *plan.RefusedReferences) error {
 	p, b := t.PactOf(system), t.BindingOf(system)
 	for _, r := range plan.MappedRefs(&t.Env, p, system) {

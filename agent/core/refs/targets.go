@@ -14,8 +14,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// LoadTargets adds to p.Targets what the references resolve to that the rules may come across: those in the read rec, which may be
-// nil, in its history, and in the facts about the record p.ID.
+// LoadTargets resolves every reference that the rules may come across for the record p.ID, and adds the results to p.Targets.
+// The rules cannot use the store, so it resolves all candidates in advance: the references in rec and its history, and the
+// references in the record's registers, shadow, writes and conflicts. rec is the local record as it was read, or nil.
 func LoadTargets(t *txn.Txn, p *plan.FieldPlanner, rec *connectors.Record) error {
 	referrer := plan.SharedPlace(p.System, p.ID)
 	for _, r := range plan.MappedRefs(&t.Env, p.Pact, p.System) {
@@ -49,7 +50,8 @@ func writesOf(p *plan.FieldPlanner) []*plan.Intent {
 	return slices.DeleteFunc(append([]*plan.Intent{r.Write, p.Suspended, p.LastWrite}, r.Unconfirmed...), func(in *plan.Intent) bool { return in == nil })
 }
 
-// localValues returns the local values that a field has or had. For a set, each has one item.
+// localValues returns the local values that a field has or had. For a set, it returns the current items only, each in a tuple
+// of its own.
 func localValues(p *plan.FieldPlanner, field *pact.Field, rec *connectors.Record) (all []model.Tuple) {
 	rec = cmp.Or(rec, new(connectors.Record))
 	locals := p.BindingOf(p.System).Locals(field.Name)

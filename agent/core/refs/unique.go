@@ -12,17 +12,24 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A new row may take over both a unique value of a deleted row and the rows that refer to it, as when a primary key
-// changes. Its create then waits for the delete, the delete for the referrers, and those for the create. So a row
-// whose delete waits offers its unique values, and gives one up if a refused create claims it.
+// This file breaks a deadlock between a delete and a create. Suppose that a customer's primary key changes from 1 to 2, and
+// that the table has a unique e-mail address. The create of row 2 waits for the delete of row 1, which still has the address.
+// That delete waits until the orders refer to row 2, and the orders wait for the create.
+//
+// So a row whose delete waits offers its unique values ([OfferUniqueValues]). A refused create claims the values that it needs
+// ([ClaimUniqueValues]), and the old row then gives up those values ([ClaimedValues]). An offer is stored as a wait for
+// wait.Claimed, and a claim as a wait for wait.Freed.
 
 // A uniqueValue is the value of a row in one of its table's unique constraints.
 type uniqueValue struct {
+	// fields are the fields of the constraint.
 	fields []crdt.Field
-	place  plan.Place // has a digest in place of a record ID
+	// place identifies the value in waits. It has a hash of the value in place of a record ID.
+	place plan.Place
 }
 
-// uniqueValues returns the unique values of a row of system. local returns the local values of one of its fields.
+// uniqueValues returns the unique values of a row of system. local returns the row's local values for a field of the pact. A
+// constraint is left out if any of its fields is null or is not written to the system.
 func uniqueValues(t *txn.Txn, system string, local func(crdt.Field) map[string]value.Value) (all []uniqueValue) {
 	p, b := t.PactOf(system), t.BindingOf(system)
 	if p == nil || p.Table == nil {
@@ -38,7 +45,8 @@ func uniqueValues(t *txn.Txn, system string, local func(crdt.Field) map[string]v
 			if !ok || v.IsNull() {
 				break
 			}
-			if v.Kind() == value.KindText { // a collation may ignore case and trailing spaces
+			// The database's collation may ignore case and trailing spaces.
+			if v.Kind() == value.KindText {
 				v = value.Text(strings.ToLower(strings.TrimRight(v.AsText(), " ")))
 			}
 			parts = append(parts, value.Text(string(f)), v)
@@ -50,7 +58,8 @@ func uniqueValues(t *txn.Txn, system string, local func(crdt.Field) map[string]v
 	return all
 }
 
-// ClaimUniqueValues asks the rows that have offered a unique value of the refused create in to give it up.
+// ClaimUniqueValues is called for in, a create that the system has refused. Each row that has offered one of the create's
+// unique values is asked to give up that value.
 func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
 	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return in.Fields.Get(f).Writes.Map() }) {
 		offers, _, err := u.place.Until(wait.Claimed).End(t.Tx, maxRefWakeups)
@@ -89,7 +98,7 @@ func WithdrawUniqueValues(t *txn.Txn, system string, id crdt.RecordID) error {
 	return nil
 }
 
-// ClaimedValues returns the constraints of the row in rc whose values a create has claimed.
+// ClaimedValues returns the fields of each unique constraint whose value a create has claimed from the row in rc.
 func ClaimedValues(t *txn.Txn, rc *plan.Context) (claimed [][]crdt.Field, err error) {
 	holder := subjectOf(plan.LocalPlace(rc.System, rc.Shadow.Key))
 	for _, u := range uniqueValues(t, rc.System, func(crdt.Field) map[string]value.Value { return rc.Rec.Fields }) {
@@ -102,7 +111,8 @@ func ClaimedValues(t *txn.Txn, rc *plan.Context) (claimed [][]crdt.Field, err er
 	return claimed, nil
 }
 
-// OfferUniqueValues lets creates claim the unique values of the row in rc, whose delete waits, except for those that it is giving up.
+// OfferUniqueValues lets creates claim the unique values of the row in rc, whose delete waits. A value that is already claimed
+// is not offered again, and its claim is removed, because the row is giving up that value.
 func OfferUniqueValues(t *txn.Txn, rc *plan.Context) error {
 	holder := plan.LocalPlace(rc.System, rc.Shadow.Key)
 	for _, u := range uniqueValues(t, rc.System, func(crdt.Field) map[string]value.Value { return rc.Rec.Fields }) {
