@@ -1,13 +1,15 @@
-// Package record appends ops to the outbox, and finds out where a record comes from ([LoadOrigin]) and where it belongs ([Place]).
+// Package record appends ops to the outbox. It also finds out which parts of a local record have come from other syncs
+// ([LoadOrigin]), and which system is to get a shared record ([Place]).
 //
 // Within agent, it may import store/..., effect, intents, model, plan, txn and waits.
 //
 // # Ops
 //
-// The package turns a local change into an op. [EmitOp] stamps the op, appends it to the outbox, and
-// adds its journal line, except for a shadow digest or attestation.
+// [EmitOp] turns a local change into an op. It stamps the op, appends it to the outbox, and adds a line to the journal. A
+// shadow digest or an attestation gets no journal line.
 //
 // # Positions
 //
-// The package owns the table TableRecoveries, and derives from it the shadow digests of a table that publishes none.
+// The package owns the table TableRecoveries, which has the position that a table's database has returned after a lost store.
+// Package plan derives shadow digests from the position, because such a table publishes no shadow digests.
 package record

@@ -12,11 +12,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file loads the inputs of a binding's expressions: fields of a shared record, and fields of the records that it refers
+// to.
+
 // maxLinked limits the records that an expression reads through one set of references.
 const maxLinked = 100
 
-// LoadInputs returns the values that an expression needs of the shared record id. A follower gets only the fields that
-// it follows, because the others may have the text of another customer.
+// LoadInputs returns the values that an expression needs of the shared record id.
+//
+// isFollower is true if the expression is evaluated for a follower, a further ticket that only receives the record's status and
+// comments. A follower gets only the fields that it follows, because the other fields may have the text of another customer.
 func LoadInputs(t *txn.Txn, p *pact.Pact, id crdt.RecordID, isFollower bool, needs model.Needs) (model.Inputs, error) {
 	l := inputLoader{t: t, pact: p, isFollower: isFollower}
 	l.in.Record, l.in.Linked = map[crdt.Field]value.Value{}, map[crdt.Field]value.Value{}
@@ -45,14 +50,18 @@ func LoadInputs(t *txn.Txn, p *pact.Pact, id crdt.RecordID, isFollower bool, nee
 	return l.in, l.err
 }
 
+// inputLoader collects the result of LoadInputs.
 type inputLoader struct {
 	t          *txn.Txn
 	pact       *pact.Pact
 	isFollower bool
 	in         model.Inputs
-	err        error // the first
+	// err is the first error that has occurred.
+	err error
 }
 
+// value returns a field of the shared record id, which has the type of view. It returns null for a field that a follower must
+// not get. A problem or an error is stored in l.
 func (l *inputLoader) value(view *pact.Pact, id crdt.RecordID, f crdt.Field) value.Value {
 	if l.isFollower && !plan.IsFollowed(view, f) {
 		return value.Null()
@@ -62,8 +71,8 @@ func (l *inputLoader) value(view *pact.Pact, id crdt.RecordID, f crdt.Field) val
 	return v
 }
 
-// target returns some fields of the record that ref points to, which has the type of view. They are empty if that record
-// is no longer shared.
+// target returns the given fields of the record that ref points to, as a map. That record has the type of view. The fields are
+// null if the record is no longer shared.
 func (l *inputLoader) target(view *pact.Pact, ref value.Value, fields []crdt.Field) value.Value {
 	id, values := plan.RecordIDOf(ref), map[string]value.Value{}
 	end, err := txn.SharingEnd(l.t, plan.RegisterKey(view, id, ""), "")

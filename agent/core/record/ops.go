@@ -17,11 +17,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// clampReportThreshold is how far in the future an edit must be dated to be reported as clamped.
-// Less is ordinary clock skew.
+// clampReportThreshold is how far in the future a system must date an edit for the agent to report that it has clamped the time
+// to now. A smaller difference is ordinary clock skew.
 const clampReportThreshold = 5 * time.Second
 
-// EmitOp is like [plan.Planner.Emit], and appends the op to the outbox at once. system is "" if the op concerns none.
+// EmitOp is like [plan.Planner.Emit], but appends the op to the outbox at once. system is "" if the op concerns no system. It
+// returns the op's version. ok is false if no op was emitted, because an erasure has removed the register or because a hold was
+// opened instead.
 func EmitOp(t *txn.Txn, system string, edit *plan.Op) (v shadow.Version, ok bool, err error) {
 	if void, err := txn.IsVoid(t, edit.Key); err != nil || void {
 		return v, false, err
@@ -45,9 +47,11 @@ func NextSeq(t *txn.Txn, name crdt.Pact) (crdt.Seq, error) {
 	return o.NextSeq(t.Author()), nil
 }
 
-// AppendOp sets op.Seq, and appends op to the outbox with v as its sealed value. v must have passed CheckSeal.
+// AppendOp sets op.Seq, and appends op to the outbox with v as its sealed value. v must have passed CheckSeal. If private is
+// set, v is sealed with the key that only this agent has.
 func AppendOp(t *txn.Txn, op *crdt.Op, v value.Value, private bool) (err error) {
 	var end *crdt.Op
+	// Members that joined after the sharing of a record had ended must not read its later edits, so Seal needs that end.
 	if record, guarded := t.GuardedRecord(op.Key, v); guarded {
 		if end, err = txn.SharingEnd(t, record, ""); err != nil {
 			return err
@@ -57,19 +61,22 @@ func AppendOp(t *txn.Txn, op *crdt.Op, v value.Value, private bool) (err error) 
 		return err
 	}
 	e := &outbox.Entry{Op: *op, SinceMillis: t.Now}
-	e.Op.Batch, e.Op.Opened = nil, nil // of an op that is reissued
+	// An op that is reissued still has the batch and the opened value of its earlier form.
+	e.Op.Batch, e.Op.Opened = nil, nil
 	if err := t.Seal(&e.Op, v, private, end); err != nil {
 		return err
 	}
 	return t.AppendOp(e)
 }
 
-// Publish has a new op of the outbox sent, and adds its journal line.
+// Publish asks the driver to send an op that was just appended to the outbox, and adds the op's journal line.
 func Publish(t *txn.Txn, system string, edit *plan.Op, op *crdt.Op) error {
 	key := op.Key
-	t.RequestPublish(key.Pact, false) // no rewind: ops that were already sent are not sent again
+	// The argument false means no rewind: ops that were already sent are not sent again.
+	t.RequestPublish(key.Pact, false)
 	if model.IsBookkeeping(op) {
-		return nil // these get no journal line and appear in no preview
+		// Shadow digests and attestations get no journal line, and appear in no preview.
+		return nil
 	}
 	code, note := edit.Code, ""
 	if edit.InFuture > clampReportThreshold {

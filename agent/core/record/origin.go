@@ -13,16 +13,21 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// What arrived through one sync leaves through another only if the setup says so. The evidence is what the agent has
-// stored about its own writes for the other sync: links, shadows and intents, and the traces of links that have ended.
-// Neither a partner nor a user can forge that.
+// This file handles a local record that is in several syncs. Data that has arrived through one sync leaves through another sync
+// only if the setup allows that. For example, a comment from one customer must not reach a second customer. [LoadOrigin] finds
+// the parts of a local record that other syncs have written.
+//
+// A neighbor is a system that syncs the same local records in another pact. The evidence is what the agent has stored about its
+// own writes for a neighbor: links, shadows and intents, and the traces of links that have ended. Neither a partner nor a user
+// can forge that evidence.
 
-// LoadOrigin sets rc.Origin for rc.Rec.
+// LoadOrigin sets rc.Origin, which describes the parts of rc.Rec that other syncs have written.
 func LoadOrigin(t *txn.Txn, rc *plan.Context) error {
 	stored, err := loadTraces(t, rc)
 	if err != nil {
 		return err
 	}
+	// named is true if a person has asked to share this very record in this sync; see ShareByName.
 	named := slices.Contains(stored.SharedIn, rc.Sys.Source.PactID)
 	for i := range stored.Traces {
 		addTrace(t, rc, &stored.Traces[i], named)
@@ -35,8 +40,8 @@ func LoadOrigin(t *txn.Txn, rc *plan.Context) error {
 	return addNeighbors(t, rc, stored.Traces)
 }
 
-// addNeighbors adds the links that rc.Rec has in other syncs to rc.Origin. An ended sync keeps its links until it is removed, but its traces
-// stand for them.
+// addNeighbors adds to rc.Origin the links that rc.Rec has in other syncs, and the values and entries that must not leave those
+// syncs. An ended sync keeps its links until it is removed. Such a link is skipped if traces has a trace that stands for it.
 func addNeighbors(t *txn.Txn, rc *plan.Context, traces []shadow.Trace) error {
 	o := &rc.Origin
 	for _, n := range rc.Sys.Neighbors {
@@ -70,14 +75,15 @@ func addNeighbors(t *txn.Txn, rc *plan.Context, traces []shadow.Trace) error {
 			o.Source, o.KeptApart = n.Pact, n.KeptApart
 		}
 		o.Undecided = o.Undecided || n.Undecided && len(values) > 0
-		if link.Shadow != nil && !link.Shadow.State().IsOutOfScope() && n.Role == model.RoleProvider && rc.Sys.Role == model.RoleProvider {
+		bothHaveCustomers := n.Role == model.RoleProvider && rc.Sys.Role == model.RoleProvider
+		if link.Shadow != nil && !link.Shadow.State().IsOutOfScope() && bothHaveCustomers {
 			o.Customer = n.Pact
 		}
 	}
 	return nil
 }
 
-// isPredecessor reports whether l is the link of an ended sync that this one adopts.
+// isPredecessor reports whether l is a link of an ended sync, and rc's sync adopts that link as its own.
 func isPredecessor(t *txn.Txn, rc *plan.Context, l *plan.NeighborLink) (bool, error) {
 	if l.Shadow == nil || t.PactOf(l.System) != nil || rc.Sys.Lineage.IsAlone() {
 		return false, nil
@@ -86,6 +92,8 @@ func isPredecessor(t *txn.Txn, rc *plan.Context, l *plan.NeighborLink) (bool, er
 	return f.Record == l.Shadow.Shared(), err
 }
 
+// loadNeighborLink returns the link that rc.Rec has in the neighbor n. The result has a zero ID if there is no link. It has an
+// ID but no shadow if the record is marked as unlinked there.
 func loadNeighborLink(t *txn.Txn, rc *plan.Context, n model.Neighbor) (plan.NeighborLink, error) {
 	link := plan.NeighborLink{Neighbor: n}
 	id, linked, err := t.RecordByKey(n.System, rc.Rec.Key)
@@ -93,7 +101,8 @@ func loadNeighborLink(t *txn.Txn, rc *plan.Context, n model.Neighbor) (plan.Neig
 		return link, err
 	}
 	if !linked {
-		if !n.Apart { // otherwise the key may be another record's
+		// If the neighbor has another project, the same key may belong to another record there.
+		if !n.Apart {
 			link.ID, _, err = shadow.UnlinkedFrom(t.Tx, n.System, rc.Rec.Key)
 		}
 		return link, err
@@ -102,17 +111,22 @@ func loadNeighborLink(t *txn.Txn, rc *plan.Context, n model.Neighbor) (plan.Neig
 	if err != nil || sh == nil {
 		return link, err
 	}
-	if created := model.Millis(rc.Rec.Created); sh.Created != created && (n.Apart || sh.Created != 0 && created != 0) {
-		return link, nil // another record with the same key
+	created := model.Millis(rc.Rec.Created)
+	bothTimesKnown := sh.Created != 0 && created != 0
+	if sh.Created != created && (n.Apart || bothTimesKnown) {
+		return link, nil // The neighbor has linked another record with the same key.
 	}
 	link.ID, link.Shadow = id, sh
 	link.Write, err = intents.Load(t, n.System, id)
 	return link, err
 }
 
-// addedEntries returns Origin.Entries for one neighbor. Its copies look like a user's entries if it has another account.
+// addedEntries returns plan.Origin.Entries for one neighbor: the collections that expressions read, and to which the agent may
+// have added entries for the neighbor. The whole collection counts, because those entries look like a user's entries if the
+// neighbor uses another account.
 func addedEntries(t *txn.Txn, rc *plan.Context, l *plan.NeighborLink) (fields []string) {
-	b := t.BindingOf(l.System) // nil if it is stopped
+	// b is nil if the neighbor is stopped. The neighbor may then have added to any collection.
+	b := t.BindingOf(l.System)
 	for _, c := range connectors.StandardCollections() {
 		adds := b == nil || slices.ContainsFunc(b.Collections(), func(r model.CollectionRule) bool { return r.Collection() == c && r.Receives() })
 		if _, isRead := rc.Rec.Fields[model.EntriesField(c)]; isRead && adds && !l.ID.IsZero() {
@@ -140,8 +154,11 @@ func writtenValues(l *plan.NeighborLink) (values []model.Tuple) {
 	return values
 }
 
-// hasArrived reports whether the record came from the neighbor's partner, or has one of its values, which may be the
-// reason why it matches here. The developers behind a desk create no ticket, and select none.
+// hasArrived reports whether rc.Rec came from the neighbor's partner, or has a value from that partner. Such a value may be the
+// reason why the record matches in this sync. wrote is true if the agent has written values for the neighbor.
+//
+// It is false if the neighbor is a desk that escalates tickets, because the developers on its other side neither create nor
+// select tickets.
 func hasArrived(t *txn.Txn, l *plan.NeighborLink, rc *plan.Context, wrote bool) (bool, error) {
 	if l.Role == model.RoleDesk {
 		return false, nil
@@ -150,7 +167,7 @@ func hasArrived(t *txn.Txn, l *plan.NeighborLink, rc *plan.Context, wrote bool) 
 	if wrote || p == nil {
 		return wrote, nil
 	}
-	// The record may not be linked yet, or the store may have been lost.
+	// The correlation key shows a copy even if the record is not linked yet, or if the store was lost.
 	if id, ok := t.CorrelatedID(p, rc.Rec.Correlation); ok {
 		life, err := t.Life(p, id)
 		return !life.IsZero(), err
@@ -158,12 +175,14 @@ func hasArrived(t *txn.Txn, l *plan.NeighborLink, rc *plan.Context, wrote bool) 
 	if !l.ID.IsZero() || !rc.Rec.CreatedBy.Self {
 		return rc.Rec.CreatedBy.Self && l.ID != t.RecordID(l.System, rc.Rec.Key), nil
 	}
+	// The agent's account has created the record, and the neighbor has not linked it. Without correlation keys, any open create
+	// of the neighbor may have made the record.
 	open, err := intents.List(t.Tx, l.System)
 	return !rc.Sys.Capabilities.Correlation && slices.ContainsFunc(open, func(in *plan.Intent) bool { return in.Kind == connectors.WriteCreate }), err
 }
 
-// SendsDelete reports whether the deletion of rc.Rec is sent. It is not if the agent has deleted the record for a sync
-// that does not pass that on.
+// SendsDelete reports whether the deletion of rc.Rec is sent to the pact. The configuration usually decides. The deletion is
+// not sent if the agent itself has deleted the record for a neighbor whose changes may not pass to this sync.
 func SendsDelete(t *txn.Txn, rc *plan.Context) (bool, error) {
 	for _, l := range rc.Origin.Links {
 		p := t.PactOf(l.System)
@@ -174,18 +193,22 @@ func SendsDelete(t *txn.Txn, rc *plan.Context) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		state, _ := crdt.DecodeLifecycle(life.Op.Value) // one that is unreadable has deleted nothing
+		// An unreadable lifecycle has deleted nothing.
+		state, _ := crdt.DecodeLifecycle(life.Op.Value)
 		if sentFromHere := t.IsOwnAuthor(life.Op.Author) && life.Op.Binding == t.BindingOf(l.System).Revision(); state.Deleted && !sentFromHere {
 			return false, nil
 		}
 	}
 	if rc.Shadow != nil && rc.Sys.RestoresDeletes && rc.Sys.WithinCompany && rc.Pact.MayDelete(t.Config.Site) {
-		return isOnlyCopy(t, rc) // such as a row that a CRM has rejected, which must not come back
+		// The system normally inserts a deleted row again. But a row that no other system has, such as a row that a CRM has
+		// rejected, must not come back, so its deletion is sent.
+		return isOnlyCopy(t, rc)
 	}
 	return t.Config.SendsDeletes(rc.System), nil
 }
 
-// isOnlyCopy reports whether no other system of the agent has the record of rc, or may be creating it.
+// isOnlyCopy reports whether the agent has other systems for the record of rc, and none of them has the record or may be
+// creating it.
 func isOnlyCopy(t *txn.Txn, rc *plan.Context) (bool, error) {
 	others := lists.Without(t.SystemsFor(rc.Pact.Name, rc.Pact.Record), func(system string) bool { return system == rc.System })
 	for _, system := range others {
@@ -201,11 +224,13 @@ func isOnlyCopy(t *txn.Txn, rc *plan.Context) (bool, error) {
 			return false, nil
 		}
 	}
-	return len(others) > 0, nil // a system whose rules have an error is not configured, but keeps its records
+	// Without other systems the answer is no, because a system whose rules have an error is not configured, but keeps its
+	// records.
+	return len(others) > 0, nil
 }
 
-// Copies returns the local keys of the entries that the agent has added for other syncs. The value is true for those
-// that may be passed on.
+// Copies returns the local keys of the entries in a collection of rc.Rec that the agent has added for other syncs. The map's
+// value is true if the entry may be passed on to this sync.
 func Copies(t *txn.Txn, rc *plan.Context, collection connectors.Collection) (map[string]bool, error) {
 	o := &rc.Origin
 	if len(o.Links)+len(o.TracedEntries) == 0 {

@@ -13,8 +13,12 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Place decides whether a system is to create a shared record that it does not have. A record is in at most one
-// of several peers, and stays in the first that gets it.
+// This file decides which system gets a shared record. A system's intake has the binding's conditions for the shared records
+// that it accepts. A binding may have several projects, each of which is a system, and these systems are each other's peers.
+
+// Place decides whether a system is to create a shared record that it does not have. A record is in at most one of several
+// peers. It goes to the peer with the highest interest, or to the first by name if their interests are equal. It then stays in
+// that peer.
 func Place(t *txn.Txn, system string, id crdt.RecordID) (p plan.Placement, err error) {
 	sys := t.Config.Systems[system]
 	if sys.Intake == nil {
@@ -34,8 +38,11 @@ func Place(t *txn.Txn, system string, id crdt.RecordID) (p plan.Placement, err e
 			if err != nil {
 				return p, err
 			}
-			holdsIt := theirs.Problem != nil && p.Interest < model.Requested // its condition may be meant to select the record
-			if holdsIt || theirs.Interest > p.Interest || theirs.Interest == p.Interest && peer < system {
+			// A peer whose condition cannot be evaluated may be meant to get the record, unless this system's own condition
+			// selects it.
+			holdsIt := theirs.Problem != nil && p.Interest < model.Requested
+			winsTie := theirs.Interest == p.Interest && peer < system
+			if holdsIt || theirs.Interest > p.Interest || winsTie {
 				return elsewhere, nil
 			}
 		}
@@ -48,7 +55,7 @@ func Place(t *txn.Txn, system string, id crdt.RecordID) (p plan.Placement, err e
 	return p, nil
 }
 
-// isInPeer reports whether a peer of a system has or had a record. So does a route that has been removed.
+// isInPeer reports whether a peer of a system has or had a record. A project that has been removed from the binding counts too.
 func isInPeer(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 	peers := t.Config.Systems[system].Peers
 	for _, peer := range peers {
@@ -58,7 +65,8 @@ func isInPeer(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 	}
 	links, err := localfeed.FieldsOf(t.Tx, plan.RegisterKey(t.PactOf(system), id, ""), func(f crdt.Field) bool {
 		site, other, ok := f.LinkOf()
-		return ok && site == t.Config.Site && other != system && (slices.Contains(peers, other) || model.SameBinding(system, other))
+		isOtherOwnSystem := ok && site == t.Config.Site && other != system
+		return isOtherOwnSystem && (slices.Contains(peers, other) || model.SameBinding(system, other))
 	})
 	return len(links) > 0, err
 }
@@ -79,9 +87,8 @@ func askIntake(t *txn.Txn, system string, id crdt.RecordID) (p plan.Placement, e
 	return p, nil
 }
 
-// SharedValue returns the pact's value of a field that is not a counter or a collection. A set is a sorted list,
-// an empty field is null, and a pact.OwnValue is its general value.
-// There is a problem if the value cannot be read.
+// SharedValue returns the pact's value of a field that is not a counter or a collection. A set is returned as a sorted list, an
+// empty field as null, and a pact.OwnValue as its general value. The Problem is set if the value cannot be read.
 func SharedValue(t *txn.Txn, key crdt.Key) (_ value.Value, _ *model.Problem, err error) {
 	p := t.Config.View(key.Pact, key.Type)
 	field, known := p.Field(key.Field)

@@ -13,7 +13,8 @@ func NewContext(t *txn.Txn, system string) *plan.Context {
 	return &plan.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system)}
 }
 
-// Overwrite is like [plan.Planner.Overwrite], and appends the op to the outbox at once.
+// Overwrite emits edit on top of old, the register's current version. It is like [plan.Planner.Overwrite], but appends the op
+// to the outbox at once.
 func Overwrite(t *txn.Txn, system string, old *crdt.Register, edit *plan.Op) error {
 	version, err := t.ShadowVersionOf(old)
 	if err != nil {
@@ -24,7 +25,7 @@ func Overwrite(t *txn.Txn, system string, old *crdt.Register, edit *plan.Op) err
 	return err
 }
 
-// EmitAfter is [Overwrite] for the current version of the register.
+// EmitAfter is like [Overwrite], but loads the register's current version itself.
 func EmitAfter(t *txn.Txn, system string, edit *plan.Op) error {
 	old, err := t.DesiredRegister(edit.Key)
 	if err != nil {
@@ -33,7 +34,8 @@ func EmitAfter(t *txn.Txn, system string, edit *plan.Op) error {
 	return Overwrite(t, system, &old, edit)
 }
 
-// SetRegister is like [plan.Planner.SetRegister], and acts at once.
+// SetRegister emits an op that sets a register to v, unless the register already has that value. An unwritten register counts
+// as null. It is like [plan.Planner.SetRegister], but appends the op to the outbox at once.
 func SetRegister(t *txn.Txn, system string, key crdt.Key, v value.Value) error {
 	r, err := t.DesiredRegister(key)
 	if err != nil || r.IsZero() && v.IsNull() {

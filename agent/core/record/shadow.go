@@ -5,7 +5,8 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 )
 
-// Transition applies a lifecycle trigger to a shadow and marks the shadow for saving.
+// Transition changes the state of a link by applying trigger to its shadow, and marks the shadow for saving. If the record has
+// become restricted or has left the scope, it also calls [MarkUnshared].
 func Transition(t *txn.Txn, system string, sh *shadow.Record, trigger shadow.Trigger) error {
 	t.MarkShadowDirty(system, sh)
 	if err := sh.Apply(trigger); err != nil {

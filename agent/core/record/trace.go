@@ -16,9 +16,15 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// A link that ends leaves a shadow.Trace with its local record, so that the end of a link never lets anybody get more than before.
+// This file stores and reads traces. A link that ends leaves a shadow.Trace with its local record, which says what the agent
+// wrote into the record, and for which partner. So the end of a link never lets anybody get more than before. For example, a
+// ticket that came from one customer is not shared with a second customer just because the first customer's sync has ended.
+//
+// A neighbor is a system that syncs the same local records in another pact. A lineage identifies where a system's records are
+// and whom they sync with. A sync's successor is a later sync with the same other side.
 
-// KeepTrace stores the trace of a link that is about to end. trace has the facts that the shadow lacks: Copy and Retired.
+// KeepTrace stores the trace of a link that is about to end. The caller sets trace.Copy and trace.Retired, which the shadow
+// does not show. KeepTrace fills in the other fields.
 func KeepTrace(tx store.Tx, system string, sh *shadow.Record, trace shadow.Trace) (err error) {
 	if trace.Source, err = pactrows.SourceOf(tx, system); err != nil || trace.Account == "" {
 		return err
@@ -34,7 +40,8 @@ func KeepTrace(tx store.Tx, system string, sh *shadow.Record, trace shadow.Trace
 		if err != nil {
 			return err
 		}
-		for key, entry := range entries { // Add sorts them
+		// The order of the map does not matter, because origin.Add sorts the entries.
+		for key, entry := range entries {
 			if !entry.CreatedHere {
 				trace.Entries = append(trace.Entries, plan.EntryFingerprint(collection, key))
 			}
@@ -49,7 +56,8 @@ func KeepTrace(tx store.Tx, system string, sh *shadow.Record, trace shadow.Trace
 	return row.Put(tx, origin)
 }
 
-// KeepTraceOfUnlink is KeepTrace for a link that ends while its sync goes on. A primary key is left out, because the next row may reuse it.
+// KeepTraceOfUnlink is KeepTrace for a link that ends while its sync goes on. A deleted local record gets no trace. Neither
+// does a row with a primary key, because the next row may reuse the key.
 func KeepTraceOfUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
 	p := t.PactOf(system)
 	if p == nil || p.PrimaryKey || sh.State().IsDetached() {
@@ -59,11 +67,14 @@ func KeepTraceOfUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
 	if err != nil {
 		return err
 	}
+	// The local record is a copy if a partner has shared it. In a sync without a partner, it is a copy if the record ID was not
+	// derived from its own local key.
 	isCopy := life.Op.Author.Site != t.Config.Site || len(p.Members) == 1 && sh.ID != t.RecordID(system, sh.Key)
 	return KeepTrace(t.Tx, system, sh, shadow.Trace{Copy: isCopy && !life.IsZero()})
 }
 
-// ShareByName stores that a person has asked to share an unlinked record in the sync of a system, wherever it came from.
+// ShareByName stores that a person has asked to share a particular unlinked record in the sync of a system, wherever the record
+// came from.
 func ShareByName(t *txn.Txn, system string, key connectors.Key) error {
 	sys := t.Config.Systems[system]
 	if _, linked, err := t.RecordByKey(system, key); err != nil || linked || sys.Source.Account == "" {
@@ -78,8 +89,9 @@ func ShareByName(t *txn.Txn, system string, key connectors.Key) error {
 	return row.Put(t.Tx, origin)
 }
 
-// ForgetReplacedValues removes the values that rc.Rec no longer has from its traces. A user who enters such a value later, such as a
-// status, has made an edit like any other.
+// ForgetReplacedValues removes from the traces of rc.Rec the values that the record no longer has. For example, a former
+// partner set the status to Done, and a user has reopened the ticket since. A user who sets Done again later makes an edit like
+// any other.
 func ForgetReplacedValues(t *txn.Txn, rc *plan.Context) error {
 	if !rc.Origin.HasReplacedValues {
 		return nil
@@ -93,7 +105,7 @@ func ForgetReplacedValues(t *txn.Txn, rc *plan.Context) error {
 	return row.Put(t.Tx, origin)
 }
 
-// dropReplacedValues changes the traces as ForgetReplacedValues describes, and reports whether they had such a value.
+// dropReplacedValues removes from traces the values that rc.Rec no longer has, and reports whether it has removed any value.
 func dropReplacedValues(rc *plan.Context, traces []shadow.Trace) (dropped bool) {
 	for i := range traces {
 		if trace := &traces[i]; isTraceOf(rc, trace) && !rc.Rec.Deleted && model.Millis(rc.Rec.Updated) >= trace.Updated {
@@ -104,19 +116,24 @@ func dropReplacedValues(rc *plan.Context, traces []shadow.Trace) (dropped bool) 
 	return dropped
 }
 
-// isTraceOf reports whether a trace under the key of rc.Rec belongs to that record, and not to another one with the same key.
+// isTraceOf reports whether a trace under the key of rc.Rec belongs to that record, and not to another record with the same
+// key. The times of creation decide if both are known. Otherwise the trace must be from the same table or project.
 func isTraceOf(rc *plan.Context, trace *shadow.Trace) bool {
 	if created := model.Millis(rc.Rec.Created); created != 0 && trace.Created != 0 {
 		return created == trace.Created
 	}
-	return rc.Sys.Capabilities.Table || trace.Lineage.Alone() == rc.Sys.Source.Lineage.Alone() // each table is an account
+	// Traces are stored by account, and each table counts as an account, so a table sees only its own traces.
+	return rc.Sys.Capabilities.Table || trace.Lineage.Alone() == rc.Sys.Source.Lineage.Alone()
 }
 
-// loadTraces returns the stored origin of rc.Rec.
+// loadTraces returns the stored origin of rc.Rec, without the traces of other records and without replaced values. It sets
+// rc.Origin.HasReplacedValues.
 func loadTraces(t *txn.Txn, rc *plan.Context) (origin shadow.Origin, err error) {
 	sys := &rc.Sys
-	if sys.Source.Account == "" || len(rc.Pact.Key) > 0 && !sys.HasTraces && len(sys.Neighbors) == 0 && !t.Self.IsRecovered() {
-		return origin, nil // this saves a table one lookup for each row
+	// Skipping the records with a key that cannot have a trace saves a table one lookup for each row.
+	mayHaveTraces := sys.HasTraces || len(sys.Neighbors) > 0 || t.Self.IsRecovered()
+	if sys.Source.Account == "" || len(rc.Pact.Key) > 0 && !mayHaveTraces {
+		return origin, nil
 	}
 	if origin, err = sys.Source.Account.Origin(rc.Rec.Key).Load(t.Tx); err != nil {
 		return origin, err
@@ -126,12 +143,17 @@ func loadTraces(t *txn.Txn, rc *plan.Context) (origin shadow.Origin, err error) 
 	return origin, nil
 }
 
-// addTrace adds a trace to rc.Origin. named means that a person has shared the record by name in this sync. That passes on all of a
-// record that an ended sync has created. Any other record is admitted, but what the other side wrote into it stays here.
+// addTrace adds to rc.Origin what a trace keeps from being shared in this sync. A trace of this sync keeps nothing back, and
+// neither does the trace of an ended sync whose successor this sync is.
+//
+// named is true if a person has asked to share this very record in this sync. If an ended sync has created the record, all of
+// the record is then passed on. Any other named record is admitted, but the values and entries that the trace's partner wrote
+// stay here.
 func addTrace(t *txn.Txn, rc *plan.Context, trace *shadow.Trace, named bool) {
 	o, own := &rc.Origin, &rc.Sys.Source
 	isRunning := slices.ContainsFunc(rc.Sys.Neighbors, func(n model.Neighbor) bool { return t.Config.Systems[n.System].Source.PactID == trace.PactID })
-	isSuccessor := trace.Lineage.HasSameOthers(own.Lineage) || len(trace.Partners) == 0 && (rc.Sys.WithinCompany || !mayHavePartner(own))
+	neitherHasPartner := len(trace.Partners) == 0 && (rc.Sys.WithinCompany || !mayHavePartner(own))
+	isSuccessor := trace.Lineage.HasSameOthers(own.Lineage) || neitherHasPartner
 	if trace.PactID == own.PactID || isSuccessor && !isRunning {
 		return
 	}
@@ -152,13 +174,15 @@ func addTrace(t *txn.Txn, rc *plan.Context, trace *shadow.Trace, named bool) {
 	}
 	role := model.Role(trace.Role)
 	wasCustomers := trace.InScope && role == model.RoleProvider && rc.Sys.Role == model.RoleProvider
-	if role != model.RoleDesk && (isCopy || !named && (len(trace.Values) > 0 || wasCustomers)) {
+	belongsToFormerSync := isCopy || !named && (len(trace.Values) > 0 || wasCustomers)
+	if role != model.RoleDesk && belongsToFormerSync {
 		o.FormerOwner = cmp.Or(strings.Join(trace.Partners, " and "), "the sync "+string(trace.Pact))
 	}
 }
 
-// passesOn reports whether the rules let what has arrived through the sync of a trace leave through that of rc. The present rules of that
-// sync decide, or those of its successor. Otherwise its last rules do, as in binding.Header.PassesTo.
+// passesOn reports whether data that has arrived through the sync of a trace may leave through the sync of rc. isRunning is
+// true if the trace's sync is still running, and its present rules then decide. For an ended sync, the data passes if the rules
+// of a successor allow that. Otherwise the ended sync's last rules decide, which the trace has; see binding.Header.PassesTo.
 func passesOn(t *txn.Txn, rc *plan.Context, trace *shadow.Trace, isRunning bool) bool {
 	for _, n := range rc.Sys.Neighbors {
 		source := t.Config.Systems[n.System].Source
@@ -172,25 +196,29 @@ func passesOn(t *txn.Txn, rc *plan.Context, trace *shadow.Trace, isRunning bool)
 // mayHavePartner reports whether a sync has a partner, or still waits for its other side.
 func mayHavePartner(s *shadow.Source) bool { return len(s.Partners) > 0 || s.Lineage.IsAlone() }
 
-// mayLackTraces reports whether the agent may have created records for a sync without leaving traces. It has if it has lost its store. A
-// ticket also lacks them if its create was under way when the sync ended, or if a move has changed its key.
+// mayLackTraces reports whether the agent may have created records for a sync without leaving traces. That is possible if the
+// store was ever lost or restored. In a ticket system that has other traces, it is also possible for a ticket whose create was
+// under way when its sync ended, or whose key a move has changed.
 func mayLackTraces(t *txn.Txn, sys *model.System) bool {
 	return t.Self.IsRecovered() || sys.HasTraces && sys.Capabilities.Has(connectors.Comments)
 }
 
-// isInDoubt reports whether the agent has created rc.Rec, which has no trace, for a sync that it no longer knows, so that the record
-// may be a former partner's.
+// isInDoubt reports whether the agent has created rc.Rec, which has no trace, for a sync that the agent no longer knows. The
+// record may then belong to a former partner.
 func isInDoubt(t *txn.Txn, rc *plan.Context) (bool, error) {
 	rec, sys := rc.Rec, &rc.Sys
-	if !rec.CreatedBy.Self || rec.Correlation == "" || rec.IsTrial() || sys.Source.Account == "" || !mayHavePartner(&sys.Source) || !mayLackTraces(t, sys) {
+	looksLikeCopy := rec.CreatedBy.Self && rec.Correlation != "" && !rec.IsTrial()
+	if !looksLikeCopy || sys.Source.Account == "" || !mayHavePartner(&sys.Source) || !mayLackTraces(t, sys) {
 		return false, nil
 	}
 	if _, linked, err := t.RecordByKey(rc.System, rec.Key); err != nil || linked {
 		return false, err
 	}
+	// Siblings are the systems that sync the same local records as another record type of this pact.
 	creators := append([]string{rc.System}, sys.Siblings...)
 	for _, n := range sys.Neighbors {
-		if n.Role != model.RoleDesk { // the developers behind a desk create no ticket
+		// The developers to whom a desk escalates create no ticket in the desk.
+		if n.Role != model.RoleDesk {
 			creators = append(creators, n.System)
 		}
 	}
@@ -202,7 +230,8 @@ func isInDoubt(t *txn.Txn, rc *plan.Context) (bool, error) {
 	return true, nil
 }
 
-// hasCreated reports whether a record with a correlation key is a copy in the sync of a system. An adopted copy has an earlier sync's key.
+// hasCreated reports whether rec, which has a correlation key, is a copy in the sync of a system. It checks the link first,
+// because a copy that the sync has adopted has the correlation key of an earlier sync.
 func hasCreated(t *txn.Txn, system string, rec *connectors.Record) (bool, error) {
 	p := t.PactOf(system)
 	if p == nil {
@@ -213,7 +242,8 @@ func hasCreated(t *txn.Txn, system string, rec *connectors.Record) (bool, error)
 	}
 	id, ok := t.CorrelatedID(p, rec.Correlation)
 	if !ok {
-		return true, nil // the key is not Entente's, so there is no doubt
+		// The correlation key is not in Entente's format, so the record is not in doubt.
+		return true, nil
 	}
 	life, err := t.Life(p, id)
 	return !life.IsZero(), err

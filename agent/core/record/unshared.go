@@ -7,8 +7,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// MarkUnshared publishes that a system no longer shares a linked record, if the record came from that
-// system. Existing copies stay, but no further one is created; see [txn.SharingEnd].
+// MarkUnshared publishes that a system no longer shares a linked record, as when a ticket leaves the scope. It does nothing
+// unless the record came from that system. Existing copies stay, but no further copy is created; see [txn.SharingEnd].
 func MarkUnshared(t *txn.Txn, system string, id crdt.RecordID) error {
 	p := t.PactOf(system)
 	if p == nil {
@@ -25,9 +25,9 @@ func MarkUnshared(t *txn.Txn, system string, id crdt.RecordID) error {
 	return SetUnshared(t, system, key, true)
 }
 
-// isOrigin reports whether the record with the given lifecycle register came from a system. The ID shows
-// that, unless it is derived from a natural key or the local key has changed. Then every system of the site
-// that shared or undeleted the record counts.
+// isOrigin reports whether the record with the given lifecycle register came from a system. Usually the record ID shows the
+// origin, because it is derived from the original's local key. It does not if it is derived from a natural key, or if the local
+// key has changed. Every system of the site that shared or undeleted the record then counts as the origin.
 func isOrigin(t *txn.Txn, system string, lifecycle crdt.Key) (bool, error) {
 	for _, name := range t.SystemsForKey(lifecycle) {
 		sh, err := t.LoadShadow(name, lifecycle.Record)
