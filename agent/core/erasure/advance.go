@@ -13,8 +13,13 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// An erasure that waits is checked again after a quarter of the time since its last progress, within these
-// limits. A copy with a task is read again, because many systems do not list deletions.
+// This file continues an erasure after the hub has accepted its tombstone. [Advance] publishes the agent's report, requests the
+// purge of the store, and keeps checking the copies: the local records that were linked to the erased record. A copy is open
+// until it is deleted or an operator keeps it. A task is the hold that asks an operator to deal with a copy.
+
+// An erasure that waits is checked again after a quarter of the time since its last progress, within these limits. The hub
+// limits apply while it waits for ops or creates, and the task limits while only copies are open. An open copy is read again,
+// because many systems do not list deletions.
 const (
 	minHubWait, maxHubWait   = 250 * time.Millisecond, 30 * time.Second
 	minTaskWait, maxTaskWait = 30 * time.Second, 6 * time.Hour
@@ -54,6 +59,7 @@ func Advance(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	}
 }
 
+// advance does the work that is possible now, and stores when the erasure is due again, if ever.
 func (e *erasure) advance(t *txn.Txn) error {
 	idle := time.Duration(t.Now-e.ChangedMillis) * time.Millisecond
 	var waits bool
@@ -63,7 +69,8 @@ func (e *erasure) advance(t *txn.Txn) error {
 			return err
 		}
 	}
-	// An op cannot leave the outbox unsent. The report follows all earlier ops of the record and its entries.
+	// The purge must wait for the record's ops, because an op cannot leave the outbox unsent. The report follows all earlier
+	// ops of the record and its entries.
 	pending, err := t.PendingEntriesOf(e.key)
 	if err != nil {
 		return err
@@ -82,8 +89,8 @@ func (e *erasure) advance(t *txn.Txn) error {
 	return e.save(t.Tx, 0)
 }
 
-// advanceRecord emits the ops that the erasure of a record needs, and reports whether it must wait for a
-// create or for the erasure of entries. If reread is set, it also has the open copies read.
+// advanceRecord emits the ops that the erasure of a record needs. waits is true if the erasure must wait for a create, for the
+// erasure of entries, or for the recovery of a table. If reread is set, it also has the open copies read.
 func (e *erasure) advanceRecord(t *txn.Txn, reread bool) (waits bool, err error) {
 	creating, err := e.unlinkAll(t)
 	if err != nil {
@@ -105,7 +112,8 @@ func (e *erasure) advanceRecord(t *txn.Txn, reread bool) (waits bool, err error)
 		return false, err
 	}
 	for _, system := range systems {
-		if recovering, err := links.IsRecovering(t, system); err != nil || recovering && t.PactOf(system) != nil { // a row may turn out to be a copy
+		// A table that is recovering its links may still have a row that turns out to be a copy.
+		if recovering, err := links.IsRecovering(t, system); err != nil || recovering && t.PactOf(system) != nil {
 			return true, err
 		}
 		if err := e.publishCopies(t, system); err != nil {
@@ -116,12 +124,14 @@ func (e *erasure) advanceRecord(t *txn.Txn, reread bool) (waits bool, err error)
 	return creating || entriesLeft, setRegister(t, report, e.report().value())
 }
 
+// reread enqueues a read of the open copy c. If the copy's local key is linked again, it closes the copy as deleted instead.
 func (e *erasure) reread(t *txn.Txn, c *localCopy) error {
 	_, linked, err := t.RecordByKey(c.System, connectors.Key(c.Key))
 	if err != nil {
 		return err
 	}
-	if linked { // the system gave its key to a record that the agent created
+	// The system has given the copy's key to a record that the agent has created since.
+	if linked {
 		c.Released = true
 		return e.closeCopy(t, c, model.CopyDeleted)
 	}

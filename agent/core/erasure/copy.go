@@ -21,8 +21,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file keeps track of copies: the local records that were linked to a record when it was erased. A copy is open until it
+// is deleted, or until an operator decides to keep it. A task is the hold that asks the operator for that decision. A copy is
+// not shared or linked again unless it is released, for example because an operator shares it on purpose.
+
 type localCopy = agentv1.ErasedCopy
 
+// newCopy returns an open copy for a local record.
 func newCopy(t *txn.Txn, system string, key connectors.Key) *localCopy {
 	hash := txn.KeyHash(t, system, key)
 	return &localCopy{System: system, KeyHash: hash[:], Key: string(key), State: uint32(model.CopyPending)}
@@ -42,6 +47,7 @@ func (e *erasure) copiesIn(system string) []*localCopy {
 	return lists.Without(e.Copies, func(c *localCopy) bool { return c.System != system })
 }
 
+// find returns the copy in a system whose local key has the given hash, or nil.
 func (e *erasure) find(system string, hash crdt.RecordID) *localCopy {
 	for _, c := range e.Copies {
 		if c.System == system && hashOf(c) == hash {
@@ -51,14 +57,15 @@ func (e *erasure) find(system string, hash crdt.RecordID) *localCopy {
 	return nil
 }
 
-// findCopy returns the copy with a local key, or nil if there is none or it was released.
+// findCopy returns the copy with a local key, and its erasure. Both are nil if the local record is no copy, or was released.
 func findCopy(t *txn.Txn, system string, key connectors.Key) (*erasure, *localCopy, error) {
 	id, err := txn.ErasedRecordOf(t, system, key)
 	if err != nil || id.IsZero() {
 		return nil, nil, err
 	}
 	views := []*pact.Pact{t.PactOf(system)}
-	if views[0] == nil { // its binding was removed, so its type is unknown
+	// The system's binding was removed, so its record type is unknown, and all types of the pact are tried.
+	if views[0] == nil {
 		name, err := pactrows.PactOf(t.Tx, system)
 		if err != nil || t.Config.Pacts[name] == nil {
 			return nil, nil, err
@@ -77,7 +84,7 @@ func findCopy(t *txn.Txn, system string, key connectors.Key) (*erasure, *localCo
 	return nil, nil, nil
 }
 
-// putCopy adds or replaces a copy, and has it read if it is open. The caller saves e.
+// putCopy adds or replaces a copy. An open copy is read, or gets a task if its system no longer syncs. The caller saves e.
 func (e *erasure) putCopy(t *txn.Txn, c *localCopy) error {
 	old := e.find(c.System, hashOf(c))
 	e.Copies = append(slices.DeleteFunc(e.Copies, func(c *localCopy) bool { return c == old }), c)
@@ -100,7 +107,7 @@ func (e *erasure) putCopy(t *txn.Txn, c *localCopy) error {
 	return waits.EnqueueNow(t, c.System, itemOf(c))
 }
 
-// closeCopy moves a copy to Deleted or Kept. The next purge removes its local key.
+// closeCopy sets the state of a copy to s, which is CopyDeleted or CopyKept. The next purge removes the copy's local key.
 func (e *erasure) closeCopy(t *txn.Txn, c *localCopy, s model.CopyState) error {
 	if err := waits.CloseHold(t, c.System, hashOf(c), ""); err != nil {
 		return err
@@ -115,8 +122,8 @@ func (e *erasure) closeCopy(t *txn.Txn, c *localCopy, s model.CopyState) error {
 	return e.saveChange(t)
 }
 
-// excludeFromNextSync keeps a sync that replaces this one from sharing a copy that still exists. That cannot wait for the end of
-// this sync, because the purge removes the copy's key.
+// excludeFromNextSync stores a former link for a copy, so that a later sync of the same system does not share the copy if it
+// still exists. That cannot wait for the end of this sync, because the purge removes the copy's key.
 func (e *erasure) excludeFromNextSync(t *txn.Txn, c *localCopy) error {
 	if c.Key == "" || isExpiry(t, e.tombstones) {
 		return nil
@@ -138,7 +145,7 @@ func IsCopy(tx store.Tx, cfg *model.Config, system string, rec *connectors.Recor
 	return c != nil && !c.IsReplacedBy(&t.Env, &plan.Context{Rec: rec}), err
 }
 
-// LoadCopy returns the facts about the copy with a local key, or nil if there is none or it was released.
+// LoadCopy returns the facts about the copy with a local key, or nil if the local record is no copy or was released.
 func LoadCopy(t *txn.Txn, system string, key connectors.Key) (*plan.ErasedCopy, error) {
 	e, c, err := findCopy(t, system, key)
 	if c == nil {
@@ -147,6 +154,7 @@ func LoadCopy(t *txn.Txn, system string, key connectors.Key) (*plan.ErasedCopy, 
 	return e.describe(t, proto.CloneOf(c)), nil
 }
 
+// describe returns the facts about the copy c for the stages.
 func (e *erasure) describe(t *txn.Txn, c *localCopy) *plan.ErasedCopy {
 	requested := slices.ContainsFunc(e.tombstones, func(r crdt.Register) bool {
 		v, _ := t.Open(&r.Op)
@@ -155,7 +163,7 @@ func (e *erasure) describe(t *txn.Txn, c *localCopy) *plan.ErasedCopy {
 	return &plan.ErasedCopy{ErasedCopy: c, Record: e.key, Tombstones: e.tombstones, Expired: isExpiry(t, e.tombstones), Requested: requested}
 }
 
-// SaveCopy applies a [plan.SaveCopy].
+// SaveCopy stores the progress of an open copy; see [plan.SaveCopy].
 func SaveCopy(t *txn.Txn, a plan.SaveCopy) error {
 	e, err := loadWith(t, a.Copy)
 	if err != nil {
@@ -168,7 +176,7 @@ func SaveCopy(t *txn.Txn, a plan.SaveCopy) error {
 	return e.saveChange(t)
 }
 
-// CloseCopy applies a [plan.CloseCopy].
+// CloseCopy stores that a copy was deleted or is kept; see [plan.CloseCopy].
 func CloseCopy(t *txn.Txn, a plan.CloseCopy) error {
 	e, err := loadWith(t, a.Copy)
 	if err != nil {
@@ -187,7 +195,7 @@ func loadWith(t *txn.Txn, c *plan.ErasedCopy) (*erasure, error) {
 	return e, nil
 }
 
-// Keep closes the task of a copy, if h, which an operator has skipped, belongs to one.
+// Keep is called when an operator skips the hold h. If h is the task of a copy, it closes the copy as kept, and reports true.
 func Keep(t *txn.Txn, h *model.Hold) (bool, error) {
 	e, c, err := findCopy(t, h.System, h.Key)
 	if c == nil || h.Record != hashOf(c) {
@@ -206,8 +214,14 @@ func Release(t *txn.Txn, system string, key connectors.Key) error {
 	return e.closeCopy(t, c, model.CopyKept)
 }
 
-// Successor returns the ID under which the unlinked record in rc may be shared or linked. That is id, unless that was erased. If the
-// record may be a copy of an erased one, copyOf names that, and it must not be shared; see [AddCopy].
+// Successor returns the record ID under which the unlinked record in rc may be shared or linked. id is the ID that the record
+// would normally get, and is the result unless the shared record id was erased.
+//
+// An erased ID is never used again. A new contact with the e-mail address of an erased contact gets a successor ID instead,
+// which every site derives from the erased ID in the same way.
+//
+// If the local record may be a copy of an erased record, copyOf is the ID of the erased record. The local record must then not
+// be shared; see [AddCopy].
 func Successor(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (_, copyOf crdt.RecordID, err error) {
 	var none crdt.RecordID
 	var e *erasure
@@ -231,16 +245,18 @@ func Successor(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (_, copyOf crdt.R
 		return none, none, err
 	}
 	own := t.RecordID(rc.System, rc.Rec.Key)
+	// The local record is the erased record's original, or else nothing shows that it may be shared again.
 	if id == own || released.IsZero() && !isExpiry(t, e.tombstones) && !e.isNewer(t, rc) {
 		return id, e.key.Record, nil
 	}
 	if life, err := t.LifeID(rc.Pact, next); err != nil || life.IsZero() {
 		return next, none, err
 	}
-	return Successor(t, rc, own) // the successor has another natural key by now
+	// The successor ID belongs to a shared record that has another natural key by now, so the local key gives the ID.
+	return Successor(t, rc, own)
 }
 
-// AddCopy notes that the unlinked record in rc is a copy of an erased one.
+// AddCopy notes that the unlinked record in rc is a copy of the shared record erased.
 func AddCopy(t *txn.Txn, rc *plan.Context, erased crdt.RecordID) error {
 	e, err := load(t.Tx, plan.RegisterKey(rc.Pact, erased, ""))
 	if err != nil {
@@ -252,8 +268,8 @@ func AddCopy(t *txn.Txn, rc *plan.Context, erased crdt.RecordID) error {
 	return e.saveChange(t)
 }
 
-// isNewer reports whether a user added rc.Rec after the erasure. In a system without times, that is assumed
-// if the erased record had another copy there.
+// isNewer reports whether a user added rc.Rec after the erasure. In a system without times, rc.Rec counts as newer if the
+// erased record had another copy in that system.
 func (e *erasure) isNewer(t *txn.Txn, rc *plan.Context) bool {
 	if named, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation); ok && named == e.key.Record {
 		return false

@@ -1,12 +1,14 @@
-// Package erasure carries out the erasure of records, in these steps:
+// Package erasure carries out the erasure of records. Unlike a delete, an erasure removes a record's data from the hub and from
+// every agent's store, as when a person asks to be forgotten. It has these steps:
 //
-//  1. [HandleCommand] or [Expire] emits a tombstone for each entry of a record, and then one for the record.
-//  2. When the feed delivers a tombstone, the local feed drops the registers, and [Receive] replaces each
-//     link and shadow by a copy: the local key, and what is needed to decide on its deletion.
-//  3. A read of the copy passes the stage Identify, which deletes it or opens a task, and keeps it from
-//     being shared again.
+//  1. [HandleCommand] or [Expire] emits a tombstone for each entry of a record, and then a tombstone for the record.
+//  2. When the feed delivers a tombstone, the local feed drops the record's registers. [Receive] replaces each link and shadow
+//     by a copy, which has the local key and the facts needed to decide whether the local record is deleted.
+//  3. The local record is read and passes the stage Identify, which keeps it from being shared again. Identify deletes the
+//     local record, or opens a task: a hold that asks an operator to deal with it.
 //  4. [Advance] erases entries that arrive late, publishes the agent's report, and requests the purge.
-//  5. [Purge] runs while the agent is stopped. It deletes the remaining rows and has the files rewritten.
+//  5. [Purge] runs while the agent is stopped. It deletes the record's remaining rows in the store, and has the store's files
+//     rewritten.
 //
 // The package owns the table Erasures.
 //
@@ -37,8 +39,10 @@ import (
 // erasure is the state of one erased record or entry during a step.
 type erasure struct {
 	*agentv1.Erasure
-	key crdt.Key // without a field
-	// tombstones are those in the local feed, oldest first. There is none until the hub has one.
+	// key names the erased record or entry, and has no field.
+	key crdt.Key
+	// tombstones has the record's tombstones in the local feed, oldest first. It is empty until the hub has accepted
+	// a tombstone.
 	tombstones []crdt.Register
 }
 
@@ -46,8 +50,10 @@ func keyParts(key crdt.Key) []string {
 	return []string{string(key.Pact), string(key.Type), table.ID(key.Record)}
 }
 
+// isEntry reports whether key belongs to an entry, such as a comment, and not to a record.
 func isEntry(key crdt.Key) bool { return strings.Contains(string(key.Type), ".") }
 
+// load returns the state of the erasure of key's record or entry.
 func load(tx store.Tx, key crdt.Key) (*erasure, error) {
 	row, err := table.Erasures.At(keyParts(key)...).Load(tx)
 	if err != nil {
@@ -104,12 +110,14 @@ func HandleCommand(t *txn.Txn, c event.EraseCommand) error {
 	return err
 }
 
-// emitTombstones erases a record with the tombstone v, unless it has one.
+// emitTombstones erases a record and its entries. v is the value of the record's tombstone. emitted is false if the record
+// already has a tombstone.
 func emitTombstones(t *txn.Txn, key crdt.Key, v value.Value) (emitted bool, err error) {
 	if done, err := HasTombstone(t, key); err != nil || done {
 		return false, err
 	}
-	if _, err := eraseEntries(t, key); err != nil { // first, or every receiver would erase them too
+	// The entries go first. Otherwise every agent that receives the record's tombstone would erase them too.
+	if _, err := eraseEntries(t, key); err != nil {
 		return false, err
 	}
 	if err := setRegister(t, ownTombstone(t, key), v); err != nil {
@@ -127,6 +135,7 @@ func HasTombstone(t *txn.Txn, key crdt.Key) (bool, error) {
 	return !own.IsZero(), err
 }
 
+// ownTombstone returns the key of the register for this agent's tombstone in key's record or entry.
 func ownTombstone(t *txn.Txn, key crdt.Key) crdt.Key {
 	return key.Sibling(crdt.TombstoneField(t.Config.Site, t.Config.Agent))
 }
@@ -134,8 +143,9 @@ func ownTombstone(t *txn.Txn, key crdt.Key) crdt.Key {
 // maxEntriesPerStep limits the tombstones that one call of eraseEntries emits.
 const maxEntriesPerStep = 2000
 
-// eraseEntries emits tombstones for the entries of a record that the local feed still has, if this site may,
-// and reports whether there are any. The hub cannot find them, because their parent is encrypted.
+// eraseEntries emits tombstones for the entries of a record that the local feed still has, if this site may erase the record.
+// left is true if the local feed has any such entry. The hub cannot find the entries by itself, because the ID of their parent
+// is encrypted.
 func eraseEntries(t *txn.Txn, parent crdt.Key) (left bool, err error) {
 	children, err := localfeed.Children(t.Tx, parent.Pact, parent.Record)
 	if err != nil {
@@ -176,8 +186,8 @@ func entryTypes(p *pact.Pact, typ crdt.Type) (types []crdt.Type) {
 	return types
 }
 
-// setRegister emits an op for a register of this agent, unless that has the value already or is the link
-// of another agent of the site.
+// setRegister emits an op that sets a register of this agent to v. It does nothing if the register already has that value, or
+// if another agent has written it, as with the link of another agent of the site.
 func setRegister(t *txn.Txn, key crdt.Key, v value.Value) error {
 	r, err := t.DesiredRegister(key)
 	if err != nil || !r.IsZero() && !t.IsOwnAuthor(r.Op.Author) {
@@ -194,8 +204,8 @@ func setRegister(t *txn.Txn, key crdt.Key, v value.Value) error {
 	return record.Overwrite(t, "", &r, &plan.Op{Key: key, Value: v, Private: key.Field.IsPrivate(), When: plan.EditTime{Class: crdt.EvidencePoll}})
 }
 
-// Receive must be called after the local feed has stored a new version r in an erased record. first means
-// that r has erased it.
+// Receive must be called after the local feed has stored a new version r in an erased record. first is true if r is the
+// tombstone that has erased the record.
 func Receive(t *txn.Txn, r *crdt.Register, first bool) error {
 	if first {
 		_, err := Resume(t, r.Op.Key)
@@ -208,6 +218,7 @@ func Receive(t *txn.Txn, r *crdt.Register, first bool) error {
 	if err != nil {
 		return err
 	}
+	// A link register from an earlier run of this agent may name copies that the store has lost.
 	if _, system, ok := r.Op.Key.Field.LinkOf(); ok && r.Op.Author != t.Author() {
 		if err := e.restoreCopies(t, system); err != nil {
 			return err

@@ -16,33 +16,39 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A deleted record keeps its values for as long as the pact keeps history, so that it can be restored. The
-// agent that sent the delete then erases it. Unlike an operator's erasure, that asks nobody to give up a copy.
+// This file erases deleted records automatically, which is called expiry. A deleted record keeps its values for as long as the
+// pact keeps history, so that it can be restored. The agent that sent the delete then erases the record. Unlike an operator's
+// erasure, an expiry asks nobody to give up a local copy.
+//
 // If the pact does not sync deletions, a record counts as deleted once it is gone from every system.
 
-// minExpiryDays applies to a pact with less history. It leaves the other sites time to apply the delete.
+// minExpiryDays is the least number of days before a record expires, even if the pact keeps less history. It leaves the other
+// sites time to apply the delete.
 const minExpiryDays = 7
 
 const dayMillis = 24 * 60 * 60 * 1000
 
-// expired is the value of the tombstone.
+// expired is the value of the tombstone of an expiry. An operator's tombstone has a boolean.
 var expired = value.Text("expired")
 
-// NoteDeletion schedules the expiry of a record if r, a new version from the feed, is this agent's delete or
-// its report of an absence.
+// NoteDeletion schedules the expiry of a record if r, a new version from the feed, is this agent's delete or this agent's
+// report that the record is absent.
 func NoteDeletion(t *txn.Txn, r *crdt.Register) error {
-	if r.Op.Key.Field == crdt.FieldLifecycle && isOwnDelete(t, r) || links.ReportsAbsence(t, r) && t.IsOwnAuthor(r.Op.Author) {
+	isDelete := r.Op.Key.Field == crdt.FieldLifecycle && isOwnDelete(t, r)
+	if isDelete || links.ReportsAbsence(t, r) && t.IsOwnAuthor(r.Op.Author) {
 		return scheduleExpiry(t, r.Op.Key)
 	}
 	return nil
 }
 
+// scheduleExpiry has a record checked for expiry once the pact's days of history have passed, counted from now.
 func scheduleExpiry(t *txn.Txn, key crdt.Key) error {
 	return wait.OfPact(key.Pact, wait.Expired).At(uint64(t.Now), wait.Register(key.Sibling(""))).Put(t.Tx, nil)
 }
 
-// deletedSince returns when a record was deleted, or 0 if it was not or another agent is to expire it. A delete
-// with an open conflict counts as made now, because the losing edit would be lost.
+// deletedSince returns when this agent deleted a record, or else since when the record has been absent from every system. It
+// returns 0 if neither applies. A delete with an open conflict counts as made now, because an expiry would lose the losing
+// edit.
 func deletedSince(t *txn.Txn, key crdt.Key) (millis int64, err error) {
 	life, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
@@ -62,9 +68,11 @@ func isOwnDelete(t *txn.Txn, life *crdt.Register) bool {
 	return t.IsOwnAuthor(life.Op.Author) && plan.IsDeleted(life)
 }
 
-// Expire erases the deleted records of a pact that are due. All of one day become due together, so that they
-// share a purge. hubMillis is the hub's clock, or 0. Both clocks must agree, so that one that leaps erases
-// nothing early.
+// Expire erases the deleted records of a pact that are due. All records that were deleted on one day become due together, so
+// that they share a purge.
+//
+// hubMillis is the hub's clock, or 0 if it is unknown. A record must be due by both the agent's clock and the hub's clock, so
+// that a clock that leaps ahead erases nothing early.
 func Expire(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, hubMillis int64) error {
 	p := t.Config.Pacts[name]
 	if p == nil || !f.Complete() {
@@ -72,7 +80,8 @@ func Expire(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, hubMillis int64) erro
 	}
 	before := (min(t.Now, hubMillis)/dayMillis - int64(max(p.Limits.HistoryDays, minExpiryDays))) * dayMillis
 	until := wait.OfPact(name, wait.Expired)
-	for !t.BudgetExhausted() { // the acknowledgment of the tombstones continues
+	// If the step's budget runs out, the work continues when the hub acknowledges the tombstones.
+	for !t.BudgetExhausted() {
 		next, err := until.First(t.Tx, 1)
 		if err != nil || len(next) == 0 || int64(next[0].Order) >= before {
 			return err
@@ -88,7 +97,7 @@ func Expire(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, hubMillis int64) erro
 	return nil
 }
 
-// expire erases a record if it was deleted before a time, and checks it again later if it was deleted since.
+// expire erases a record if it was deleted before beforeMillis. If the record was deleted later, it schedules another check.
 func expire(t *txn.Txn, p *pact.Pact, key crdt.Key, beforeMillis int64) error {
 	since, err := deletedSince(t, key)
 	switch {
@@ -103,7 +112,7 @@ func expire(t *txn.Txn, p *pact.Pact, key crdt.Key, beforeMillis int64) error {
 	return err
 }
 
-// isExpiry reports whether no operator has asked for the erasure.
+// isExpiry reports whether all tombstones are from an expiry, so that no operator has asked for the erasure.
 func isExpiry(t *txn.Txn, tombstones []crdt.Register) bool {
 	return !slices.ContainsFunc(tombstones, func(r crdt.Register) bool {
 		v, _ := t.Open(&r.Op)
@@ -111,8 +120,9 @@ func isExpiry(t *txn.Txn, tombstones []crdt.Register) bool {
 	})
 }
 
-// settleExpired closes the copy of an expired record, unless it has yet to be treated as deleted. A deleted one
-// is shared as a new record if a user restores it.
+// settleExpired closes the local copy c of an expired record, whose link was in the state s. A copy that was deleted is
+// released, so it is shared as a new record if a user restores it. A copy that had stopped syncing is kept. A copy that was
+// still syncing stays open, because the delete has yet to be applied to it.
 func settleExpired(t *txn.Txn, c *localCopy, s shadow.State) error {
 	switch {
 	case s.IsDetached():
@@ -120,7 +130,8 @@ func settleExpired(t *txn.Txn, c *localCopy, s shadow.State) error {
 	case s.IsPaused():
 		c.State, c.ClosedMillis = uint32(model.CopyKept), t.Now
 		if p := t.PactOf(c.System); p != nil && len(p.Key) > 0 {
-			return waits.EnqueueNow(t, c.System, itemOf(c)) // to index its natural key
+			// The read indexes the kept copy by its natural key.
+			return waits.EnqueueNow(t, c.System, itemOf(c))
 		}
 	}
 	return nil

@@ -21,6 +21,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file has the last step of an erasure, the purge, which removes all that the agent's store still has of erased records. A
+// copy is a local record that was linked to an erased record. It is open until it is deleted or an operator keeps it.
+
 // purgeBatch limits the records or holds that one transaction of a purge changes.
 const purgeBatch = 64
 
@@ -30,9 +33,10 @@ func IsPurgeDue(tx store.Tx) (bool, error) {
 	return len(due) > 0, err
 }
 
-// Purge deletes the remaining rows of all erased records that are ready for it, and calls rewrite, which
-// must remove their files and the bytes of deleted rows. The next run of the agent reports that. No step may
-// run meanwhile. After an error or a crash, the next Purge repeats the work.
+// Purge deletes the remaining rows of all erased records that are ready for the purge. It then calls rewrite, which must remove
+// the records' files and the bytes of deleted rows. The next run of the agent reports the purge to the other sites.
+//
+// No step may run during Purge. After an error or a crash, the next Purge repeats the work.
 func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(erased []crdt.Key) error) error {
 	var due []*erasure
 	scopes := map[crdt.Pact]*scope{}
@@ -84,6 +88,7 @@ func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(eras
 	})
 }
 
+// forgetClosedKeys removes the local keys and numbers of the copies that are no longer open, and saves e.
 func forgetClosedKeys(tx store.Tx, e *erasure) error {
 	for _, c := range e.Copies {
 		if !stateOf(c).IsOpen() {
@@ -93,7 +98,8 @@ func forgetClosedKeys(tx store.Tx, e *erasure) error {
 	return e.save(tx, e.DueMillis)
 }
 
-// updateEach calls update for each item, in as few transactions as fit.
+// updateEach calls update for each item, with up to purgeBatch items in a transaction. It halves the batch if a transaction is
+// too big.
 func updateEach[T any](db store.Store, items []T, update func(store.Tx, T) error) error {
 	for size := purgeBatch; len(items) > 0; {
 		batch := items[:min(size, len(items))]
@@ -117,13 +123,18 @@ func updateEach[T any](db store.Store, items []T, update func(store.Tx, T) error
 
 // scope selects the rows of one pact that a purge deletes.
 type scope struct {
-	// records has the erased records and their entries. entries has all erased entries. If the record of
-	// one is not erased, its entry link stays, or it would be shared again.
+	// records has the erased records, their entries, and the key hashes of their closed copies.
+	//
+	// entries has all erased entries. An erased entry of a record that is not erased keeps its entry link, because the local
+	// entry would otherwise be shared again.
 	records, entries map[crdt.RecordID]bool
-	keys             map[string]map[string]bool // local and correlation keys, by system
-	tasks            map[crdt.RecordID]bool     // the IDs of the holds of open copies
+	// keys has, for each system, the local keys of the copies and the correlation keys of the erased records.
+	keys map[string]map[string]bool
+	// tasks is true for the record ID of the hold of each open copy. The purge leaves those holds open.
+	tasks map[crdt.RecordID]bool
 }
 
+// newScope returns an empty scope for the current and former systems of a pact.
 func newScope(t *txn.Txn, name crdt.Pact) (*scope, error) {
 	s := &scope{map[crdt.RecordID]bool{}, map[crdt.RecordID]bool{}, map[string]map[string]bool{}, map[crdt.RecordID]bool{}}
 	systems, err := pactrows.SystemsOf(t.Tx, name)
@@ -133,6 +144,7 @@ func newScope(t *txn.Txn, name crdt.Pact) (*scope, error) {
 	return s, err
 }
 
+// add adds the rows of an erased record or entry to the scope.
 func (s *scope) add(t *txn.Txn, e *erasure) error {
 	if isEntry(e.key) {
 		s.entries[e.key.Record] = true
@@ -149,12 +161,15 @@ func (s *scope) add(t *txn.Txn, e *erasure) error {
 		}
 	}
 	if p := t.Config.Pacts[e.key.Pact]; p != nil {
-		for _, view := range p.Views() { // most rows have no type, and a member may reuse the ID of another type's record
+		// Most rows of the store have no record type, and a member may reuse the ID of another type's record. If a live record
+		// has the erased ID, the rows under that ID must stay.
+		for _, view := range p.Views() {
 			if life, err := txn.ReceivedRegister(t, plan.RegisterKey(view, e.key.Record, crdt.FieldLifecycle)); err != nil || !life.IsZero() {
 				return err
 			}
 		}
-		for _, keys := range s.keys { // order does not matter
+		// The order of the systems does not matter.
+		for _, keys := range s.keys {
 			keys[t.Correlation(p.ViewFor(e.key.Type), e.key.Record)] = true
 		}
 	}
@@ -165,8 +180,10 @@ func (s *scope) add(t *txn.Txn, e *erasure) error {
 	return err
 }
 
+// deleteRows deletes the holds, journal lines, outdated ops and other rows that the scope selects in a pact.
 func (s *scope) deleteRows(db store.Store, name crdt.Pact) error {
-	maps.DeleteFunc(s.records, func(id crdt.RecordID, _ bool) bool { return s.tasks[id] }) // a newer copy has the same key
+	// A closed copy keeps its rows if a newer copy with the same local key is still open.
+	maps.DeleteFunc(s.records, func(id crdt.RecordID, _ bool) bool { return s.tasks[id] })
 	if err := s.closeHolds(db); err != nil {
 		return err
 	}
@@ -185,14 +202,15 @@ func (s *scope) deleteRows(db store.Store, name crdt.Pact) error {
 	return pactrows.EraseRecords(db, name, s.records, s.keys)
 }
 
-// pruneLog removes all ops from a pact's log that are no longer current, such as those of erased records.
+// pruneLog removes all ops from a pact's log that are no longer current, such as the ops of erased records.
 func pruneLog(db store.Store, name crdt.Pact) error {
 	err := db.Update(func(tx store.Tx) error {
 		f, err := localfeed.GetFeed(tx, name)
 		if err != nil {
 			return err
 		}
-		f.Reseed.Next = nil // the pruning moves that position
+		// The pruning moves the ops in the log, so the position of a reseed is no longer valid.
+		f.Reseed.Next = nil
 		if err := localfeed.PutFeed(tx, name, f); err != nil {
 			return err
 		}
@@ -207,14 +225,17 @@ func pruneLog(db store.Store, name crdt.Pact) error {
 	return err
 }
 
-// closeHolds reads all holds, because that of an entry names its record only by the local key.
+// closeHolds closes the holds of the scope's records, entries and copies, except for the tasks of open copies. It must read all
+// holds, because the hold of an entry names its record only by the local key.
 func (s *scope) closeHolds(db store.Store) error {
 	var all []model.Hold
 	err := db.View(func(tx store.Tx) error {
 		return waits.EachHold(tx, "", nil, func(h model.Hold) error {
 			keys := s.keys[h.System]
-			ofCopy := keys[string(h.Key)] && h.Code != model.CodeKeyOutOfScope // that one holds another record
-			if keys != nil && !s.tasks[h.Record] && (s.records[h.Record] || s.entries[h.Record] || ofCopy) {
+			// A hold with CodeKeyOutOfScope has the copy's local key, but holds another record.
+			ofCopy := keys[string(h.Key)] && h.Code != model.CodeKeyOutOfScope
+			isOfErased := s.records[h.Record] || s.entries[h.Record] || ofCopy
+			if keys != nil && !s.tasks[h.Record] && isOfErased {
 				all = append(all, h)
 			}
 			return nil

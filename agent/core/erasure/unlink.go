@@ -19,8 +19,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// systemsOf returns the systems that may have rows of a record. Those without a binding count too, since
-// their rows stay in the store.
+// This file ends the links of an erased record. Each link is replaced by a copy, which remembers the local record until it is
+// deleted or an operator keeps it. Until then, the copy is open. The copies are also published in the link register, so that a
+// lost store can recover them.
+
+// systemsOf returns the systems for which the store may have rows of a record. Systems without a binding count too, because
+// their rows stay in the store. It returns nil for an entry.
 func systemsOf(t *txn.Txn, key crdt.Key) ([]string, error) {
 	if isEntry(key) {
 		return nil, nil
@@ -30,8 +34,8 @@ func systemsOf(t *txn.Txn, key crdt.Key) ([]string, error) {
 	return append(known, t.SystemsForKey(key)...), err
 }
 
-// unlinkAll removes the record's shadows, intents and holds, and adds a copy for each link. creating
-// reports that a create has an unknown result. Its intent stays, because it may add another copy.
+// unlinkAll removes the record's shadows, intents and holds in all systems, and adds a copy for each link. creating is true if
+// a create of the record has an unknown result. The intent of that create stays, because the create may add another copy.
 func (e *erasure) unlinkAll(t *txn.Txn) (creating bool, err error) {
 	systems, err := systemsOf(t, e.key)
 	if err != nil {
@@ -67,6 +71,8 @@ func dropIntent(t *txn.Txn, system string, in *plan.Intent) error {
 	return intents.Delete(t, system, in)
 }
 
+// unlink closes the record's holds in one system, and replaces its link and shadow by a copy. If the store has neither a link
+// nor a copy in that system, it looks for copies in the link register.
 func (e *erasure) unlink(t *txn.Txn, system string) error {
 	id := e.key.Record
 	held, err := waits.HoldsOfRecord(t.Tx, system, id)
@@ -111,15 +117,16 @@ func (e *erasure) unlink(t *txn.Txn, system string) error {
 	return e.putCopy(t, c)
 }
 
-// copyOf describes a linked record, which has the given holds.
+// copyOf returns the copy that replaces the link sh. held has the holds of the linked record.
 func (e *erasure) copyOf(t *txn.Txn, system string, sh *shadow.Record, held []model.Hold) (*localCopy, error) {
 	c := newCopy(t, system, sh.Key)
 	c.Number, c.CreatedMillis, c.KeySpace, c.Exempt = sh.Number, sh.Created, sh.KeySpace, sh.Exempt
 	c.Linked = !sh.State().IsDetached() &&
 		!slices.ContainsFunc(held, func(h model.Hold) bool { return h.Code == model.CodeKeyReused || h.Code == model.CodeReplaced })
 	pending, err := t.PendingEntriesOf(e.key)
-	c.Synced = c.Linked && sh.State() == shadow.Synced && !slices.ContainsFunc(held, func(h model.Hold) bool { return h.Outgoing }) &&
-		!slices.ContainsFunc(pending, func(p *outbox.Entry) bool { return !p.Op.Key.Field.Reserved() })
+	hasHeldEdit := slices.ContainsFunc(held, func(h model.Hold) bool { return h.Outgoing })
+	hasUnsentEdit := slices.ContainsFunc(pending, func(p *outbox.Entry) bool { return !p.Op.Key.Field.Reserved() })
+	c.Synced = c.Linked && sh.State() == shadow.Synced && !hasHeldEdit && !hasUnsentEdit
 	for _, f := range sh.Fields.All() {
 		c.WroteMillis = max(c.WroteMillis, f.WroteMillis)
 	}
@@ -130,9 +137,9 @@ func (e *erasure) linkKey(t *txn.Txn, system string) crdt.Key {
 	return e.key.Sibling(crdt.LinkField(t.Config.Site, system))
 }
 
-// publishCopies overwrites the link of a system, and with it the shadow digest, by a list from which a rebuilt
-// store learns its copies. Each is [hash of the key, key, creation time, state, time of closing, released].
-// The key is empty unless the copy is open.
+// publishCopies overwrites a system's link register, including its shadow digest, with the list of the system's copies. A
+// rebuilt store learns the copies from that list. Each element is [hash of the key, key, creation time, state, time of closing,
+// released]. The key is empty unless the copy is open.
 func (e *erasure) publishCopies(t *txn.Txn, system string) error {
 	var all []value.Value
 	for _, c := range e.copiesIn(system) {
@@ -149,14 +156,15 @@ func (e *erasure) publishCopies(t *txn.Txn, system string) error {
 	return setRegister(t, e.linkKey(t, system), value.Map(map[string]value.Value{"copies": value.List(all...)}))
 }
 
-// restoreCopies adds the copies that the link register of a system names. That covers a lost or stale
-// store, and a local record that an operator or a merge has unlinked.
+// restoreCopies adds the copies that the link register of a system names. The store has no link for such a copy if the store
+// was lost or is stale, or if an operator or a merge has unlinked the local record.
 func (e *erasure) restoreCopies(t *txn.Txn, system string) error {
 	r, err := t.DesiredRegister(e.linkKey(t, system))
 	if err != nil {
 		return err
 	}
-	v, _ := t.LinkKey().Open(&r.Op) // null unless this agent has sealed it
+	// v is null unless this agent has sealed the register.
+	v, _ := t.LinkKey().Open(&r.Op)
 	if key := model.ParseLink(v).Key; key != "" {
 		if _, taken, err := t.RecordByKey(system, key); err != nil || taken {
 			return err
@@ -177,7 +185,8 @@ func (e *erasure) restoreCopies(t *txn.Txn, system string) error {
 	return nil
 }
 
-// restoreCopy adds c, unless the store knows as much about it.
+// restoreCopy adds the copy c from a link register. If the store already has that copy, c replaces it only if c was closed
+// later.
 func (e *erasure) restoreCopy(t *txn.Txn, c *localCopy) error {
 	known := e.find(c.System, hashOf(c))
 	if known == nil {
@@ -186,7 +195,8 @@ func (e *erasure) restoreCopy(t *txn.Txn, c *localCopy) error {
 	if c.ClosedMillis <= known.ClosedMillis {
 		return nil
 	}
-	c.Key = cmp.Or(c.Key, known.Key) // for the purge
+	// A closed copy is published without its local key, but the purge needs the key.
+	c.Key = cmp.Or(c.Key, known.Key)
 	if err := waits.CloseHold(t, c.System, hashOf(c), ""); err != nil {
 		return err
 	}
