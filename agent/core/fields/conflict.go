@@ -13,18 +13,21 @@ import (
 // Conflict is an edit that lost, together with the current version of its register.
 type Conflict struct {
 	crdt.Conflict
-	Key crdt.Key // of the conflict record
+	// Key is the key of the conflict record. The key of the field is Loser.Key.
+	Key crdt.Key
 	// Current is the register's version, including this agent's pending ops. It is the winner until
 	// the field is edited again, and zero if the register is unwritten.
 	Current crdt.Register
-	// Restoring means that an op that restores the losing value is in the outbox.
+	// Restoring is true if the outbox has an op that restores the losing value.
 	Restoring bool
-	// Hidden means that the conflict is open at the hub, but an operator has closed it here, or it does not concern this site.
+	// Hidden is true if the conflict is open at the hub, but is not shown here. Either an operator of this site has closed it,
+	// or it does not concern this site.
 	Hidden bool
 }
 
-// ShownOp returns the delete of a deleted record, and otherwise the field's current version. An edit that loses to a
-// delete stays in its register, and would be shown as both values.
+// ShownOp returns the op to show to an operator as the winner. That is usually the field's current version. For a deleted
+// record it is the delete, because an edit that loses to a delete stays in its register, and would appear as both winner and
+// loser.
 func (c *Conflict) ShownOp(tx store.Tx) (*crdt.Op, error) {
 	life, err := localfeed.Register(tx, c.Loser.Key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
@@ -66,7 +69,8 @@ func DecodeConflict(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err err
 		return c, false, nil
 	}
 	key := c.Loser.Key
-	if key.Record == crdt.LeaseRecord() { // between two copies of an agent
+	// A conflict on a lease is between two running copies of an agent, and concerns no user's edit.
+	if key.Record == crdt.LeaseRecord() {
 		return c, false, nil
 	}
 	if c.Current, err = localfeed.Register(tx, key); err != nil {
@@ -86,7 +90,8 @@ func DecodeConflict(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err err
 	return c, err == nil, err
 }
 
-// FindByLoser returns the conflict that op lost in a record of p, or in an entry such as a comment.
+// FindByLoser returns the conflict that op has lost, and whether there is such a conflict. key names a record of p, or an entry
+// such as a comment. The type in key is ignored.
 func FindByLoser(t *txn.Txn, p *pact.Pact, key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
 	for _, key.Type = range p.IDTypes() {
 		all, err := ConflictsOf(t.Tx, key)

@@ -8,6 +8,9 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file stores defended edits. A field's defended edit is the local edit to which the field's conflict policy applies if
+// the edit loses: the newest local edit, or the op that the policy has since emitted in its place. See [plan.DefendedEdit].
+
 var defendedEdits = table.Convert(table.DefendedEdits, encodeDefendedEdit, decodeDefendedEdit)
 
 func encodeDefendedEdit(c plan.DefendedEdit) *agentv1.DefendedEdit {
@@ -26,7 +29,7 @@ func decodeDefendedEdit(d *table.Decoder, m *agentv1.DefendedEdit) plan.Defended
 	return c
 }
 
-// LoadDefended returns the defended edit of a field, or a zero one.
+// LoadDefended returns the defended edit of a field, or a zero DefendedEdit if the field has no defended edit.
 func LoadDefended(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field) (*plan.DefendedEdit, error) {
 	c, err := defendedEdits.At(system, table.ID(record), string(f)).Load(t.Tx)
 	return &c, err
@@ -41,7 +44,7 @@ func SetDefended(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field, 
 	return row.Put(t.Tx, *c)
 }
 
-// ReplaceDefendedOp updates a defended edit after an op was reissued under another ID.
+// ReplaceDefendedOp updates the defended edit of the register key after the op from was reissued under the ID to.
 func ReplaceDefendedOp(t *txn.Txn, system string, key crdt.Key, from, to crdt.OpID) error {
 	c, err := LoadDefended(t, system, key.Record, key.Field)
 	if err != nil || from.IsZero() {
@@ -62,7 +65,8 @@ func ReplaceDefendedOp(t *txn.Txn, system string, key crdt.Key, from, to crdt.Op
 	return SetDefended(t, system, key.Record, key.Field, c)
 }
 
-// IsMergeOf reports whether op is the newest merge of an edit that was made in system.
+// IsMergeOf reports whether op is the defended edit of its field in system, and is the result of merging a local edit with a
+// concurrent edit.
 func IsMergeOf(t *txn.Txn, system string, op *crdt.Op) (bool, error) {
 	defended, err := LoadDefended(t, system, op.Key.Record, op.Key.Field)
 	return defended.Op == op.ID() && defended.Merges > 0, err

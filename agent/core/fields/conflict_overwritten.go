@@ -20,11 +20,15 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// A conflict record at the hub keeps only a value that was shared. One that was not must not reach the
-// partners, so the agent keeps it in its own store.
+// This file keeps local values that the agent overwrites although they were never shared, such as a user's edit of a field that
+// the system only receives. An operator can restore such a value ([ResolveOverwritten]).
+//
+// A conflict record at the hub keeps only a value that was shared. A value that was not shared must not reach the partners, so
+// the agent keeps it in its own store. An overwritten value is routine if overwriting it is part of ordinary syncing and needs
+// no review.
 
 const (
-	// maxOverwritten is how many overwritten values of one field are kept. Routine ones are dropped first.
+	// maxOverwritten is how many overwritten values of one field are kept. Routine values are dropped first.
 	maxOverwritten = 5
 	// overwrittenIncarnation marks the IDs of overwritten values. No agent has that incarnation.
 	overwrittenIncarnation = 1
@@ -32,10 +36,12 @@ const (
 
 // Overwritten is a local value that the agent replaced without having shared it.
 type Overwritten struct {
-	System   string
-	Record   crdt.RecordID
-	Number   uint64 // unique in the store
-	AtMillis int64  // when it was replaced, on the agent's clock
+	System string
+	Record crdt.RecordID
+	// Number identifies the value, and is unique in the store.
+	Number uint64
+	// AtMillis is the time at which the value was replaced, on the agent's clock.
+	AtMillis int64
 	plan.KeepOverwritten
 }
 
@@ -84,6 +90,7 @@ func ScanOverwritten(tx store.Tx, system string, id crdt.RecordID, fn func(Overw
 	})
 }
 
+// listOverwritten returns the overwritten values of one field of a record, oldest first.
 func listOverwritten(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field) (all []Overwritten, err error) {
 	err = ScanOverwritten(t.Tx, system, id, func(o Overwritten) error {
 		if o.Field == f {
@@ -94,8 +101,9 @@ func listOverwritten(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field) 
 	return all, err
 }
 
-// KeepOverwritten stores a value of the record in rc, unless it is stored already, as for a write that
-// is retried. It sets the System, Record, Number and AtMillis of o.
+// KeepOverwritten stores an overwritten value of the record in rc, and sets the System, Record, Number and AtMillis of o. It
+// does nothing if an equal value is already stored, as when a write is retried. As an exception, a value that is not routine
+// replaces an equal routine value.
 func KeepOverwritten(t *txn.Txn, rc *plan.Context, o *Overwritten) error {
 	all, err := listOverwritten(t, rc.System, rc.Shadow.ID, o.Field)
 	if err != nil {
@@ -131,7 +139,8 @@ func KeepOverwritten(t *txn.Txn, rc *plan.Context, o *Overwritten) error {
 	return o.row().Put(t.Tx, *o)
 }
 
-// ResolveOverwritten restores or drops the overwritten value that e names.
+// ResolveOverwritten restores the overwritten value that e names, and then forgets the value. If e.Keep is set, the field keeps
+// its current value, and the overwritten value is only forgotten.
 func ResolveOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, e event.RestoreCommand) (result effect.CommandResult, err error) {
 	for _, system := range t.SystemsForKey(key) {
 		all, err := listOverwritten(t, system, key.Record, key.Field)
@@ -153,8 +162,8 @@ func ResolveOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, e event.RestoreC
 	return effect.Refuse(effect.RefusedNoConflict, "this field has no such overwritten value; it may have been restored already"), nil
 }
 
-// restoreOverwritten emits o as a new edit, if the field is sent. Otherwise it restores o only in its
-// system. seen is as event.RestoreCommand.Current.
+// restoreOverwritten emits o as a new edit if the system sends the field. Otherwise it restores o only in its system. seen is
+// the field's version that the operator was shown, or zero. The command is refused if the field has another version by now.
 func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, seen crdt.OpID) (none effect.CommandResult, err error) {
 	current, err := t.DesiredRegister(key)
 	if err != nil {
@@ -188,8 +197,8 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 	return effect.CommandResult{Op: op.ID}, waits.EnqueueInOtherSystems(t, "", p, key.Record)
 }
 
-// restoreLocally puts o into the shadow as a revert, which the next read writes to the system. The
-// value then stays until the pact has a newer version than current.
+// restoreLocally restores o in its system without sharing it. It puts o into the shadow as a revert, which is written to the
+// system after the next read. The value then stays until the pact has a newer version than current.
 func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (none effect.CommandResult, err error) {
 	sh, err := t.LoadShadow(o.System, o.Record)
 	if err != nil {

@@ -13,6 +13,9 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file has a record read again when one of the agent's edits has lost a conflict. The stages then apply the field's
+// conflict policy, with the facts from [LoadLost].
+
 // ReceiveConflict handles a conflict record from the feed. If the losing edit is this agent's, it enqueues
 // the affected record. It hides the conflicts from before this site joined.
 func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
@@ -22,12 +25,14 @@ func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
 		return nil
 	}
 	if joined, _ := t.Config.Keyring.Joins(p.Name); t.Config.Keyring.IsWithheld(&c.Loser) || c.Loser.PactVersion < joined {
-		return localfeed.HideConflict(t.Tx, r.Op.Key) // it concerns the earlier members
+		// The conflict concerns only the sites that were members before this site joined.
+		return localfeed.HideConflict(t.Tx, r.Op.Key)
 	}
 	if r.Op.Key.Type != p.Record || !t.IsOwnAuthor(c.Loser.Author) {
 		return nil
 	}
-	if field, ok := p.Field(c.Loser.Key.Field); ok && plan.NewestWins(field) && c.State != crdt.ConflictOpen { // plan.ResolveConflicts closes the holds of other policies
+	// For the policies other than "newest", plan.ResolveConflicts closes the holds.
+	if field, ok := p.Field(c.Loser.Key.Field); ok && plan.NewestWins(field) && c.State != crdt.ConflictOpen {
 		if err := closeConflictHolds(t, &c.Loser); err != nil {
 			return err
 		}
@@ -35,8 +40,8 @@ func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
 	return waits.EnqueueInAllSystems(t, r.Op.Key)
 }
 
-// EnqueueIfConflicted enqueues a read of a record that has open conflicts. Call it when a version's
-// origin becomes known, because plan.ResolveConflicts waits for that.
+// EnqueueIfConflicted enqueues a read of a record that has open conflicts. Call it when a version's origin becomes known,
+// because plan.ResolveConflicts waits for the origin.
 func EnqueueIfConflicted(t *txn.Txn, system string, sh *shadow.Record, key crdt.Key) error {
 	open, err := localfeed.ConflictsOf(t.Tx, key)
 	if err != nil || len(open) == 0 {
@@ -59,7 +64,8 @@ func closeConflictHolds(t *txn.Txn, loser *crdt.Op) error {
 	return nil
 }
 
-// WakeAwaitingRecord enqueues the record that waited for an op to be acknowledged, covered or dropped.
+// WakeAwaitingRecord is called when the op in e is acknowledged, covered or dropped. It enqueues the op's record if [AwaitHub]
+// has made the record wait for the op.
 func WakeAwaitingRecord(t *txn.Txn, e *outbox.Entry) error {
 	if !e.Awaited {
 		return nil
@@ -67,7 +73,7 @@ func WakeAwaitingRecord(t *txn.Txn, e *outbox.Entry) error {
 	return waits.EnqueueInAllSystems(t, e.Op.Key)
 }
 
-// LoadLost returns [plan.State.Lost] for key's record.
+// LoadLost returns the open conflicts of key's record that this agent's edits have lost, with the losing values.
 func LoadLost(t *txn.Txn, p *pact.Pact, key crdt.Key) (lost []plan.Conflict, err error) {
 	open, err := localfeed.ConflictsOf(t.Tx, key)
 	if err != nil {
@@ -87,7 +93,8 @@ func LoadLost(t *txn.Txn, p *pact.Pact, key crdt.Key) (lost []plan.Conflict, err
 	return lost, nil
 }
 
-// AwaitHub applies a [plan.AwaitHub] for key's record.
+// AwaitHub marks op in the outbox, so that key's record is read again when the hub has decided on op; see [plan.AwaitHub]. It
+// does nothing if op has already left the outbox.
 func AwaitHub(t *txn.Txn, key crdt.Key, op crdt.OpID) error {
 	pending, err := t.PendingEntriesOf(key)
 	i := slices.IndexFunc(pending, func(e *outbox.Entry) bool { return e.Op.ID() == op })

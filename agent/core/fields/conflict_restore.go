@@ -12,8 +12,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// DecidingSite returns the site that must decide a conflict which losingSite lost in a field of p,
-// or "" if the field's policy needs no decision.
+// This file checks whether an earlier value, such as the loser of a conflict, may be put back into its field. A Refusal without
+// a code means that the value may be put back.
+
+// DecidingSite returns the site whose operator must decide a conflict in the field f of p. For the policies "ask" and "merge",
+// that is losingSite, the site whose edit has lost. The result is "" for the other policies, which need no decision.
 func DecidingSite(p *pact.Pact, f crdt.Field, losingSite crdt.Site) crdt.Site {
 	if field, ok := p.Field(f); ok && (field.Conflict == pact.PolicyAsk || field.Conflict == pact.PolicyMerge) {
 		return losingSite
@@ -21,7 +24,8 @@ func DecidingSite(p *pact.Pact, f crdt.Field, losingSite crdt.Site) crdt.Site {
 	return ""
 }
 
-// OpenLoser returns the value of an op that lost a conflict, or the Refusal to put it back.
+// OpenLoser returns the value of an op that lost a conflict. If the value cannot be read or may not be put back, the Refusal
+// says why.
 func OpenLoser(t *txn.Txn, p *pact.Pact, loser *crdt.Op) (value.Value, effect.Refusal, error) {
 	v, unreadable := t.Open(loser)
 	if unreadable != nil {

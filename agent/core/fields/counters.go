@@ -13,7 +13,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// CounterTotal returns the value of a counter. ok is false if it is unknown.
+// A counter, such as a stock level, has one register for each author, which is called the author's share. A share is the sum of
+// the deltas that its author has added, and the counter's value is the sum of all shares. Every incarnation of an agent is a
+// new author.
+
+// CounterTotal returns the value of a counter. ok is false if the counter was never written, or if its sum cannot be computed.
 func CounterTotal(tx store.Tx, cfg *model.Config, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
 	t := txn.New(tx, cfg, 0)
 	all, err := t.Registers(plan.RegisterKey(p, id, f))
@@ -24,9 +28,11 @@ func CounterTotal(tx store.Tx, cfg *model.Config, p *pact.Pact, id crdt.RecordID
 	return c.Sum, problem == nil && !c.Newest.IsZero(), nil
 }
 
-// MoveToOwnShare converts a refused op on the share of an earlier incarnation to an op that adds
-// the same delta to the current share. It returns that op without a value, and its new sum. ok is
-// false if a share cannot be opened.
+// MoveToOwnShare converts old, a refused op on the share of an earlier incarnation, to an op that adds the same delta to the
+// share of the current incarnation. For example, if old would have raised its share from 10 to 13, the new op raises the
+// current share by 3.
+//
+// The returned op has no value yet, and sum is the value to seal into it. ok is false if a share cannot be decrypted.
 func MoveToOwnShare(t *txn.Txn, old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op crdt.Op, sum value.Value, ok bool, err error) {
 	current, err := t.DesiredRegister(old.Key)
 	if err != nil {
@@ -51,8 +57,8 @@ func MoveToOwnShare(t *txn.Txn, old crdt.Op, counter crdt.Field, stamp crdt.Stam
 	return op, value.Int(amounts[0] + amounts[1] - amounts[2]), true, err
 }
 
-// ResetCounter drops a counter from the shadows of all systems, which forces an initial
-// sync.
+// ResetCounter drops the counter f from the shadows of key's record in all systems, which forces an initial sync of the
+// counter.
 func ResetCounter(t *txn.Txn, key crdt.Key, f crdt.Field) error {
 	for _, system := range t.SystemsForKey(key) {
 		sh, err := t.LoadShadow(system, key.Record)
@@ -71,8 +77,8 @@ func ResetCounter(t *txn.Txn, key crdt.Key, f crdt.Field) error {
 	return nil
 }
 
-// DropCountersFromCreates removes the counters from open creates. A stale store does not know which
-// deltas were emitted for them since.
+// DropCountersFromCreates removes the counters from the open creates of a pact. It is meant for a stale store, which does not
+// know which deltas were emitted for those counters after its backup.
 func DropCountersFromCreates(t *txn.Txn, name crdt.Pact) error {
 	for _, system := range t.SystemsOf(name) {
 		open, err := intents.List(t.Tx, system)

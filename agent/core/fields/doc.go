@@ -1,7 +1,9 @@
-// Package fields stores what the rules for fields need besides the shadow: conflicts, counters and sync loops.
+// Package fields stores what the rules for fields need besides the shadow: conflicts, counters and the counts of the loop
+// detector.
 //
-// The hub keeps the newest edit and stores the loser in a conflict record. Package plan applies the pact's policy to it, and package
-// operator an operator's decision. [KeepOverwritten] stores a local value that is overwritten without having been shared.
+// When two sites edit a field at once, the hub keeps the newest edit, and stores the losing edit in a conflict record. Package
+// plan applies the pact's policy to the conflict, and package operator applies an operator's decision. A local value that is
+// overwritten without having been shared has no conflict record, so [KeepOverwritten] stores it at the agent.
 //
 // The package owns the tables SyncLoops, DefendedEdits and OverwrittenValues.
 //

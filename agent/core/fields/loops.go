@@ -10,6 +10,8 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file stores the counts of the loop detector, which stops a field that keeps bouncing between systems; see [plan.Loop].
+
 // LoadLoops returns the counts of the loop detector for the fields of a record.
 func LoadLoops(t *txn.Txn, system string, id crdt.RecordID) (loops map[crdt.Field]*plan.Loop, err error) {
 	if table.SyncLoops.IsKnownEmpty(t.Tx) {
@@ -22,7 +24,7 @@ func LoadLoops(t *txn.Txn, system string, id crdt.RecordID) (loops map[crdt.Fiel
 	})
 }
 
-// SetLoop applies a [plan.SetLoop].
+// SetLoop stores the loop detector's count for a field, or deletes the count if l is nil.
 func SetLoop(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field, l *plan.Loop) error {
 	row := table.SyncLoops.At(system, table.ID(id), string(f))
 	if l == nil {
@@ -31,9 +33,10 @@ func SetLoop(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field, l *plan.
 	return row.Put(t.Tx, l)
 }
 
-// ResetLoop clears the loop detector's count of a field and enqueues its record, so that it syncs again.
+// ResetLoop clears the loop detector's count for a field and enqueues the record, so that the field syncs again.
 func ResetLoop(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field, key connectors.Key) error {
-	if t.Config.Systems[system].Capabilities.Table { // a row has one count
+	// A row has a single count for all its fields.
+	if t.Config.Systems[system].Capabilities.Table {
 		f = ""
 	}
 	if err := SetLoop(t, system, id, f, nil); err != nil {

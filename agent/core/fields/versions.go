@@ -7,7 +7,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// ReplaceVersion replaces a version in the shadows, defended edits and intents that refer to it.
+// ReplaceVersion replaces the version from of the register key by the version to, in all shadows, defended edits and intents.
+// It is needed when an op is reissued or dropped. If to is zero, the shadows count as outdated, so the field is written again.
 func ReplaceVersion(t *txn.Txn, key crdt.Key, from crdt.OpID, to shadow.Version) error {
 	for _, system := range t.SystemsForKey(key) {
 		sh, err := t.LoadShadow(system, key.Record)
