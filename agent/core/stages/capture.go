@@ -34,8 +34,10 @@ type Captured struct {
 	duplicates []shadow.EntryLink // the entries that a late write has added a second time
 }
 
-// Capture emits ops for what users have changed, and advances the shadow to this read. It is the last stage for a row that needs
-// nothing more, so isUpToDate must be false wherever a rule of [Resolve] or [Write] applies.
+// Capture emits ops for what users have changed, and advances the shadow to this read.
+//
+// Capture is the last stage for a row that needs nothing more. So isUpToDate must be false wherever a rule of [Resolve] or
+// [Write] applies.
 func Capture(p *CaptureInput) (out Captured) {
 	switch {
 	case p.Confirmed.Mode == Deleted:
@@ -53,7 +55,8 @@ func Capture(p *CaptureInput) (out Captured) {
 	return out
 }
 
-// captureEdits captures the fields and entries of a record that syncs. replaced is as for [plan.Capture].
+// captureEdits captures the fields and entries of a record that syncs, and stores the read's revision and times in the shadow.
+// replaced lists the fields for which the system has stored another value than the agent wrote.
 func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
 	open := p.OpenWrite()
 	lifecycle.NoteRowInserted(p.Fields)
@@ -65,7 +68,9 @@ func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
 	out.unsettled = plan.Capture(p.Fields, open, replaced)
 	plan.DiscardSkippedEdits(p.Fields, open)
 	out.duplicates = entries.Capture(p.Entries, open)
-	p.SetUnshared(p.Key(""), false) // after the edits, so that no new copy gets a value that was replaced while the record was not shared
+	// The record is marked as shared again only after its edits. Otherwise a new copy could get a value that a user replaced
+	// while the record was not shared.
+	p.SetUnshared(p.Key(""), false)
 	plan.ExpireUnconfirmed(p.Planner)
 
 	sh := p.EditShadow()
@@ -75,7 +80,8 @@ func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
 	return out
 }
 
-// captureWithdrawals handles the withdrawals of a record that is restricted or no longer shared, because the partners still have its content.
+// captureWithdrawals captures the content that users have withdrawn from a paused record, such as a redacted text. The record is
+// restricted or no longer shared, but the partners still have its content.
 func captureWithdrawals(p *Planners) {
 	if p.Shadow.State().IsPaused() && !p.Rec.Deleted && !plan.IsReplacedRecord(p.Context) && !plan.IsOlderThanShadow(p.Context) {
 		updateKept(p.Fields)
@@ -83,8 +89,9 @@ func captureWithdrawals(p *Planners) {
 	}
 }
 
-// awaitNewTarget reports whether a row, or its changes if it is linked, must not be sent yet, because the target d of a new foreign key is
-// held or has not been read. d may be nil. id is the ID of the row's holds.
+// awaitNewTarget holds a row while d, the target of a new foreign key, is held or has not been read. For example, an order waits
+// for its new customer. If d is nil, awaitNewTarget closes that hold. It reports whether the row waits: an unlinked row is then
+// not shared, and a linked row sends no changes. id is the ID under which the row has its holds.
 func awaitNewTarget(p *plan.Planner, id crdt.RecordID, d *plan.Dependency) bool {
 	if d != nil {
 		p.AwaitDependency(p.LocalHold(id, model.CodeRefWaiting, "not sent yet: field "+string(d.Field)+" refers to "), d)
@@ -94,10 +101,13 @@ func awaitNewTarget(p *plan.Planner, id crdt.RecordID, d *plan.Dependency) bool 
 	return d != nil
 }
 
-// MaxCommandAge is the age beyond which a command is ignored, because its author has stopped waiting for it.
+// MaxCommandAge is the age beyond which a command in a note, such as /link, is ignored. Its author has stopped waiting for it by
+// then.
 const MaxCommandAge = 24 * time.Hour
 
-// IsRecentCommand reports whether a note with the time at, on a clock that is ahead as given, may be a command. st is its system's state.
+// IsRecentCommand reports whether a note that was written at the time at is recent enough to count as a command. The note must be
+// newer than the time since which the system accepts commands, and younger than [MaxCommandAge]. st is the system's state, and
+// ahead is how far the system's clock is ahead of the agent's.
 func IsRecentCommand(nowMillis int64, st *agentv1.SystemState, at time.Time, ahead time.Duration) bool {
 	if ahead.Abs() >= plan.MinClockCorrection && !at.IsZero() {
 		at = at.Add(-ahead)
@@ -105,8 +115,8 @@ func IsRecentCommand(nowMillis int64, st *agentv1.SystemState, at time.Time, ahe
 	return st.CommandsMillis != 0 && model.Millis(at) > max(st.CommandsMillis, nowMillis-MaxCommandAge.Milliseconds())
 }
 
-// collectCommands stores the commands that staff have written in the record's notes, and their failed attempts at a command.
-// mayLink is true if a field that names the record's counterpart counts as a command to link the two.
+// collectCommands stores the commands that staff have written in the record's notes, and their failed attempts at a command. If
+// mayLink is true, a field that names the record's counterpart also counts as a command to link the two records.
 func collectCommands(p *plan.Planner, mayLink bool) {
 	if !p.Sys.Commands || p.Rec.Deleted {
 		return
@@ -125,17 +135,24 @@ func collectCommands(p *plan.Planner, mayLink bool) {
 	}
 }
 
-// linkInField returns the command in the field Sys.LinkFrom. A field that another sync writes has none, because a
-// partner could then choose the record to link.
+// linkInField returns the /link command that the field Sys.LinkFrom stands for, as when a user has entered "OPS-12" there. ok is
+// false if the field has no command. A field that another sync writes never has a command, because a partner could then choose
+// the record to link.
 func linkInField(p *plan.Planner) (note connectors.Entry, ok bool) {
+	// A neighbor is a system that syncs the same local records in another pact.
 	writesField := func(n model.Neighbor) bool {
 		b := p.BindingOf(n.System)
-		if b == nil { // it is stopped, and may have
+		if b == nil {
+			// The neighbor's sync is stopped, so its binding is unknown. It may have written the field if it has linked the
+			// record.
 			return slices.ContainsFunc(p.Origin.Links, func(l plan.NeighborLink) bool { return l.System == n.System })
 		}
 		return slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return b.Receives(f) && slices.Contains(b.Locals(f), p.Sys.LinkFrom) })
 	}
-	if p.Sys.LinkFrom == "" || !p.Sys.Commands || slices.ContainsFunc(p.Sys.Neighbors, writesField) || p.Origin.HasValue(p.Sys.LinkFrom, p.Rec.Fields[p.Sys.LinkFrom]) {
+	isFromOtherSync := func() bool {
+		return slices.ContainsFunc(p.Sys.Neighbors, writesField) || p.Origin.HasValue(p.Sys.LinkFrom, p.Rec.Fields[p.Sys.LinkFrom])
+	}
+	if p.Sys.LinkFrom == "" || !p.Sys.Commands || isFromOtherSync() {
 		return note, false
 	}
 	return notemark.LinkIn(p.Rec, p.Sys.LinkFrom)

@@ -12,6 +12,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file has the Confirm stage, which gets every read of a linked record. It has two halves. First, screen sorts out the reads
+// that cannot be synced as usual, such as the read of a deleted or restricted ticket. Then confirmWrites finds out which of the
+// agent's own writes the read shows, and whether the record is still in scope.
+
 // ConfirmInput is what [Confirm] reads.
 type ConfirmInput struct {
 	*Planners
@@ -52,7 +56,9 @@ func Confirm(in *ConfirmInput) Confirmed {
 	p := &confirmation{ConfirmInput: in, linkDue: in.NewLink.Due}
 	p.Fields.Recreated, p.out.shadowDigest.published = in.NewLink.Recreated, in.NewLink.DigestPublished
 	if p.linkDue != LinkNotDue {
-		lifecycle.AdmitLinked(p.Planner) // the link then has its final exemption, and is published only once
+		// A record that the agent has created is exempt: it syncs without matching the binding, until it first matches. The link
+		// register has that flag. Settling the flag now means that the link is published only once.
+		lifecycle.AdmitLinked(p.Planner)
 	}
 	if p.out.Mode = screen(p); p.out.Mode == Synced {
 		p.out.Mode = confirmWrites(p)
@@ -62,7 +68,8 @@ func Confirm(in *ConfirmInput) Confirmed {
 	return p.out
 }
 
-// unfollowIfGone unlinks a follower that is deleted, or whose followed record is erased, and reports whether it did.
+// unfollowIfGone unlinks a follower, which is a ticket that only receives the status and the comments of another shared record.
+// It does so if the follower was deleted or the followed record was erased, and reports whether it did.
 func unfollowIfGone(p *plan.Planner) bool {
 	if !p.Shadow.IsFollower() {
 		return false
@@ -78,10 +85,10 @@ func unfollowIfGone(p *plan.Planner) bool {
 	return true
 }
 
-// discardStaleShadow drops a record's field shadows, and its open field write, if they date from
-// before the store was restored from a backup. A lost, a damaged and a stale store then recover in
-// the same way: the record has a link but no shadow (generation 0), and each field that differs from
-// the pact is decided by the record's shadow digest and the system's history.
+// discardStaleShadow drops a record's field shadows, and its open write of fields, if they date from before the store was
+// restored from a backup. A lost, a damaged and a stale store then recover in the same way. The record is rebuilding: it has a
+// link but no field shadows, which generation 0 stands for. Each field that differs from the pact is decided by the record's
+// shadow digest and the system's history.
 func discardStaleShadow(p *Planners) {
 	if p.IsRebuilding() || p.Shadow.Generation >= p.Self.Generation {
 		return
@@ -96,9 +103,12 @@ func discardStaleShadow(p *Planners) {
 	plan.ExpandSets(p.Fields)
 }
 
-// resetRecreatedShadow drops the parts of an inherited shadow that do not apply to a recreated
-// record. An empty field clears nothing at other sites, a different counter value is held instead
-// of sent as a delta, and any System.OnInitialSync other than newest applies.
+// resetRecreatedShadow adjusts the shadow that a recreated record has inherited, as when a user has deleted a contact and entered
+// it again. The new record's values must not all count as edits of the old record:
+//
+// An empty field loses its shadow, so that it clears nothing at other sites. If System.OnInitialSync is set to a policy other
+// than newest, every differing field loses its shadow, so that the policy decides. Otherwise a differing counter is held, and is
+// not sent as a delta.
 func resetRecreatedShadow(p *confirmation) {
 	in := p.OpenWrite()
 	plan.ExpandSets(p.Fields)
@@ -109,9 +119,11 @@ func resetRecreatedShadow(p *confirmation) {
 		if !complete || was == "" || was.Equal(observed) && !written {
 			continue
 		}
+		policyDecides := p.Sys.OnInitialSync != "" && p.Sys.OnInitialSync != model.InitialSyncNewest
 		switch val, problem := b.Get(f, observed); {
-		case p.NewLink.Revived && !model.IsCounter(p.Pact, f): // revive emits it
-		case problem == nil && val.IsNull(), p.Sys.OnInitialSync != "" && p.Sys.OnInitialSync != model.InitialSyncNewest:
+		case p.NewLink.Revived && !model.IsCounter(p.Pact, f):
+			// revive emits this field.
+		case problem == nil && val.IsNull(), policyDecides:
 			p.EditShadow().Fields.Delete(f)
 			if written {
 				in.Fields.Delete(f)
@@ -123,10 +135,12 @@ func resetRecreatedShadow(p *confirmation) {
 	}
 }
 
-// screen returns what may be done with a read, as far as that does not depend on the agent's writes or on the gate.
+// screen returns the mode of a read, as far as the mode depends neither on the agent's writes nor on the gate. The result Synced
+// is provisional: confirmWrites then decides.
 func screen(p *confirmation) Mode {
 	if p.IsErased(p.Key("")) {
-		publishDueLink(p) // the erasure replaces it
+		// The link is published first, so that the erasure replaces it.
+		publishDueLink(p)
 		p.Do(plan.EraseAgain)
 		return Ignored
 	}
@@ -150,13 +164,15 @@ func screen(p *confirmation) Mode {
 	return Synced
 }
 
-// adopt finishes what [Identify] has decided for a record with the natural key of one that was deleted or is missing.
+// adopt finishes the link of a record that has the natural key of a deleted or missing record. [Identify] has decided whether the
+// record was recreated or has only moved, and whether it brings the shared record back.
 func adopt(p *confirmation) {
 	if p.NewLink.Recreated {
 		resetRecreatedShadow(p)
 	}
 	switch {
-	case p.NewLink.Revived && p.NewLink.Inherited && !p.NewLink.Recreated: // it has only moved
+	case p.NewLink.Revived && p.NewLink.Inherited && !p.NewLink.Recreated:
+		// The record has only moved, so the agent takes back the delete, and the fields keep their shadows.
 		lifecycle.EmitUndelete(p.Planner, new(p.Life(p.ID)))
 	case p.NewLink.Revived:
 		revive(p)
@@ -166,7 +182,8 @@ func adopt(p *confirmation) {
 // revive undeletes a shared record because a new local record has its natural key. It emits every mapped field, including empty ones,
 // on top of the known versions, so that no value of the deleted record survives.
 func revive(p *confirmation) {
-	lifecycle.EmitCreated(p.Planner, new(p.Life(p.ID))) // first, because the hub treats an edit of a deleted record as a conflict
+	// The lifecycle goes first, because the hub treats an edit of a deleted record as a conflict.
+	lifecycle.EmitCreated(p.Planner, new(p.Life(p.ID)))
 	plan.ExpandSets(p.Fields)
 	if in := p.OpenWrite(); in != nil {
 		confirmWrite(p, in)
@@ -176,8 +193,9 @@ func revive(p *confirmation) {
 	reportShared(p.Planner)
 }
 
-// isComparable prepares a read for comparison with the shadow. It reports false if the record is restricted, may be another record
-// than the linked one, or was restored from a backup.
+// isComparable prepares a read for the comparison with the shadow, and reports whether that comparison may go ahead. It may not
+// if the record is restricted, if its key may belong to another record now, or if the system seems to have been restored from a
+// backup. The record also waits while entry links of an earlier link remain, or while a stale shadow lacks an encryption key.
 func isComparable(p *confirmation) bool {
 	if p.Leftover { // an earlier link's entries are deleted in batches
 		p.Do(plan.DropLeftovers)
@@ -201,17 +219,22 @@ func isComparable(p *confirmation) bool {
 	return restore != lifecycle.RestorePending
 }
 
-// releaseIfReinserted handles a linked record that exists again after another site's delete was applied, in a system that reuses local
-// keys. With a natural key, it revives the deleted one. With a primary key it is a new record, and the result is true.
+// releaseIfReinserted handles a linked record that exists again after the agent has applied another site's delete, in a system
+// that reuses local keys. For example, the agent deleted row 7, and a user has inserted a row 7 again.
+//
+// If the pact has a primary key, the row is a new record. releaseIfReinserted then ends the link, and returns true. With any
+// other natural key, the row revives the deleted shared record, and the result is false.
 func releaseIfReinserted(p *confirmation) bool {
-	if len(p.Pact.Key) == 0 || p.Sys.Capabilities.Archives || !p.Rec.Created.IsZero() { // such a record was restored
+	if len(p.Pact.Key) == 0 || p.Sys.Capabilities.Archives || !p.Rec.Created.IsZero() {
+		// Without a natural key, or in a system with an archive or with creation times, a record that is back was restored.
 		return false
 	}
 	switch in := p.OpenWrite(); {
 	case in == nil:
 	case in.Kind != connectors.WriteDelete || in.AwaitsDriver():
 		return false
-	case p.Shadow.State() == shadow.Detached: // a tombstone has confirmed it
+	case p.Shadow.State() == shadow.Detached:
+		// A tombstone has confirmed the agent's delete already.
 		p.CloseWrite(in)
 	case in.State == plan.IntentDone && in.Revision != p.Rec.Revision:
 		lifecycle.ConfirmOwnDelete(p.Fields)
@@ -233,10 +256,13 @@ func releaseIfReinserted(p *confirmation) bool {
 	return false
 }
 
-// confirmWrites finds out which of the agent's writes the read shows, and passes it through the gate.
+// confirmWrites passes the record through the gate, and finds out which of the agent's writes the read shows. It returns Synced
+// if the record is in scope, and Paused if it is not. It returns Ignored if the agent must read more of the feed first.
 func confirmWrites(p *confirmation) Mode {
-	p.out.shadowDigest.before = fieldStates(p.Planner) // no later stage changes the binding's fields
-	if p.Shadow.State().IsOutOfScope() {               // its write may have been suspended
+	// The list of the binding's fields is final here, so saveShadowDigest can compare these states at the end of the read.
+	p.out.shadowDigest.before = fieldStates(p.Planner)
+	if p.Shadow.State().IsOutOfScope() {
+		// The record's write may have been suspended when the record left the scope.
 		p.ResumeWrite()
 	}
 	ownAccount, wait := plan.Attribute(p.Fields)
@@ -252,16 +278,19 @@ func confirmWrites(p *confirmation) Mode {
 	} else {
 		confirmSilently(p, p.OpenWrite())
 	}
-	p.out.shadowDigest.needed = p.out.shadowDigest.needed || wasExempt != p.Shadow.Exempt // the link register has that flag
+	// The link register has the flag Exempt, so a change of the flag must be published.
+	p.out.shadowDigest.needed = p.out.shadowDigest.needed || wasExempt != p.Shadow.Exempt
 	if p.linkDue == ShadowDigestDue {
 		emitFirstShadowDigest(p.Planner)
 		p.linkDue, p.out.shadowDigest.published = LinkNotDue, true
-		p.out.shadowDigest.needed = p.out.shadowDigest.needed && !p.KeepsPosition(p.System) // a plain link has nothing else that could change
+		// A table that keeps a position has links without shadow digests. The link that was just published is then complete.
+		p.out.shadowDigest.needed = p.out.shadowDigest.needed && !p.KeepsPosition(p.System)
 		p.out.shadowDigest.before = fieldStates(p.Planner)
 	}
 	scope := lifecycle.UpdateScope(p.Fields, admission, p.OpenWrite())
 	if p.out.reentered = scope == lifecycle.Reentered; scope == lifecycle.Excluded {
-		if p.linkDue == PlainLinkDue && p.Shadow.State().IsOutOfScope() { // it has a null link
+		if p.linkDue == PlainLinkDue && p.Shadow.State().IsOutOfScope() {
+			// A record that is out of scope has a null link register, which the new link must not replace.
 			p.linkDue = LinkNotDue
 		}
 		return Paused
@@ -269,7 +298,9 @@ func confirmWrites(p *confirmation) Mode {
 	return Synced
 }
 
-// confirmAdmitted settles the unconfirmed writes, and then the open write in, which may be nil.
+// confirmAdmitted settles the writes of a record that the gate admits. It first looks for the effects of updates that timed out
+// earlier, and then confirms the open write in, which may be nil. If the system would recognize a repetition of the open write,
+// the write is only repeated.
 func confirmAdmitted(p *confirmation, in *plan.Intent) {
 	if in != nil && p.CanRepeat(p.System, in) {
 		p.Do(plan.RepeatWrite{Intent: in})
@@ -286,24 +317,30 @@ func confirmAdmitted(p *confirmation, in *plan.Intent) {
 	needed := needsShadowDigest(p.Planner, in)
 	confirmWrite(p, in)
 	p.out.shadowDigest.needed = needed && p.OpenWrite() == nil
-	if in.Kind == connectors.WriteCreate && p.IsRebuilding() { // the intent is from a backup, and other writes followed
+	if in.Kind == connectors.WriteCreate && p.IsRebuilding() {
+		// The create's intent comes from a backup of the store, and the agent may have made further writes after that backup.
 		plan.ReplayForgottenWrites(p.Fields, nil)
 	}
 }
 
-// confirmSilently is confirmWrite for a record that the gate does not admit. If confirming would send or write anything, the write is
-// suspended until the record is back in scope.
+// confirmSilently is confirmWrite for a record that the gate does not admit. Nothing may be sent from such a record or written to
+// it. So if confirming would do either, the write is suspended until the record is back in scope. in may be nil.
 func confirmSilently(p *confirmation, in *plan.Intent) {
+	maySendOrWrite := func() bool {
+		writesFields := !in.IsEntryWrite() && !in.AppliesDelete()
+		return writesFields && (p.CanRepeat(p.System, in) || plan.ConfirmMayEmit(p.Fields, in))
+	}
 	switch {
 	case in == nil || in.AwaitsDriver():
-	case p.Shadow.State().IsOutOfScope(), !in.IsEntryWrite() && !in.AppliesDelete() && (p.CanRepeat(p.System, in) || plan.ConfirmMayEmit(p.Fields, in)):
+	case p.Shadow.State().IsOutOfScope(), maySendOrWrite():
 		p.SuspendWrite(in)
 	default:
 		confirmWrite(p, in)
 	}
 }
 
-// confirmWrite determines the outcome of a write from the record's current state. The write stays open if that shows none yet.
+// confirmWrite determines the outcome of the write in from the read. The write of an entry or of a delete stays open if the read
+// shows no outcome yet.
 func confirmWrite(p *confirmation, in *plan.Intent) {
 	p.Fields.LastWrite = in
 	switch {
@@ -312,6 +349,7 @@ func confirmWrite(p *confirmation, in *plan.Intent) {
 	case in.AppliesDelete():
 		lifecycle.ConfirmDeleteWrite(p.Planner, in)
 	case in.MayExist:
+		// No create was sent. The agent only looked for a copy that a lost store may have created, and has found this record.
 		p.CloseWrite(in)
 	case in.Kind == connectors.WriteCreate:
 		lifecycle.SwapLateCreate(p.Fields, in)
@@ -326,7 +364,7 @@ func confirmWrite(p *confirmation, in *plan.Intent) {
 	}
 }
 
-// publishDueLink publishes a new link without a shadow digest, unless that is done.
+// publishDueLink publishes a new link without a shadow digest, unless the link is published already.
 func publishDueLink(p *confirmation) {
 	if p.linkDue != LinkNotDue {
 		p.linkDue = LinkNotDue
@@ -334,9 +372,11 @@ func publishDueLink(p *confirmation) {
 	}
 }
 
-// CompareFields returns the result of [plan.Compare] for a read of a linked record. Its actions must be discarded.
+// CompareFields returns the fields in which the read of a linked record differs from the pact; see [plan.Compare]. The caller
+// must discard the planner's actions.
 func CompareFields(p *plan.FieldPlanner) []plan.Difference {
 	plan.ExpandSets(p)
-	p.OwnAccount, _ = plan.Attribute(p) // an unknown author changes a reason, but hides no difference
+	// There is no need to wait for the feed. If the author of a change is unknown, only the reason for a difference may be wrong.
+	p.OwnAccount, _ = plan.Attribute(p)
 	return plan.Compare(p, p.OpenWrite())
 }

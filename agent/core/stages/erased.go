@@ -11,8 +11,16 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// readErasedCopy reports whether the unlinked record is still c, the copy of an erased record, and so must not be shared. Unless an
-// operator keeps it, its delete starts or its task opens.
+// When a shared record is erased, for example because a customer has asked for it, its local records lose their links. Each is
+// then called a copy, and must never be shared again. The agent deletes the copy where it safely can. Otherwise it opens a task,
+// which is a hold that asks an operator to delete the copy or to keep it. A record can also expire: it was deleted earlier, and
+// is erased without anybody's request.
+//
+// Start at readErasedCopy, which [Identify] calls. endCopyRead and endCopyDelete handle the results of other calls.
+
+// readErasedCopy handles the read of an unlinked record whose key belongs to c, the copy of an erased record. It starts the
+// copy's delete or opens its task, unless an operator keeps the copy. It reports whether the record still is that copy, and so
+// must not be shared. The result is false if a new record has taken the key, for example.
 func readErasedCopy(p *IdentifyInput, c *plan.ErasedCopy) (erased bool) {
 	switch staleUntil := c.ClosedMillis + p.Sys.Capabilities.MaxStaleness.Milliseconds(); {
 	case p.Rec.Deleted && !isArchivedCopy(p.Planner, c):
@@ -22,7 +30,8 @@ func readErasedCopy(p *IdentifyInput, c *plan.ErasedCopy) (erased bool) {
 	case c.IsReplacedBy(p.Env, p.Context):
 		c.Released = true
 		p.Do(plan.CloseCopy{Copy: c, State: model.CopyDeleted})
-	case c.Is(model.CopyKept) && c.Expired && p.Local.KeyMatch: // the pact has its natural key again, as when a discontinued product returns
+	case c.Is(model.CopyKept) && c.Expired && p.Local.KeyMatch:
+		// The pact has a record with the copy's natural key again, as when a discontinued product returns.
 		c.Released = true
 		p.Do(plan.CloseCopy{Copy: c, State: model.CopyKept})
 	case !c.Is(model.CopyKept):
@@ -32,8 +41,9 @@ func readErasedCopy(p *IdentifyInput, c *plan.ErasedCopy) (erased bool) {
 	return !c.Released
 }
 
-// isArchivedCopy reports whether the deleted record is an open copy whose data its system keeps for good. That is acceptable after an
-// expiry, which nobody has asked for. A record without fields is not in the archive: it was not found, and stands for its tombstone.
+// isArchivedCopy reports whether a deleted copy still needs work, because its system keeps the data in an archive for good. An
+// archived copy is acceptable after an expiry, which nobody has asked for. A record without fields is not in the archive: the
+// read did not find it, and the record only stands for its tombstone.
 func isArchivedCopy(p *plan.Planner, c *plan.ErasedCopy) bool {
 	return p.Sys.Capabilities.Archives && len(p.Rec.Fields) > 0 && c.IsOpen() && !c.Expired
 }
@@ -49,15 +59,18 @@ func markCopyDeleted(p *plan.Planner, c *plan.ErasedCopy) {
 	p.Do(plan.CloseCopy{Copy: c, State: model.CopyDeleted})
 }
 
+// openCopyTask asks an operator to delete the copy. reason says why the agent does not delete it.
 func openCopyTask(p *plan.Planner, c *plan.ErasedCopy, reason string) {
 	p.OpenHold(c.Task(p.Env, reason))
 	p.Do(plan.SaveCopy{Copy: c, State: model.CopyTask})
 }
 
-// deleteCopyOrAsk starts the delete of the copy, or opens its task or the hold of the brake.
+// deleteCopyOrAsk starts the delete of the copy. If the agent must not delete the copy, it opens a task instead. If too many
+// records were deleted within an hour, the brake holds the delete.
 func deleteCopyOrAsk(p *IdentifyInput, c *plan.ErasedCopy) {
 	switch reason := reasonAgainstDelete(p.Planner, c); {
 	case p.Record(c.ID()).Write != nil:
+		// The delete has started already.
 	case reason != "":
 		openCopyTask(p.Planner, c, reason)
 	case p.Local.Referrers.Unchecked:
@@ -77,7 +90,8 @@ func deleteCopyOrAsk(p *IdentifyInput, c *plan.ErasedCopy) {
 
 // reasonAgainstDelete returns why the agent does not delete a copy, or "".
 func reasonAgainstDelete(p *plan.Planner, c *plan.ErasedCopy) string {
-	if c.Expired { // the delete was held, or this agent has missed it
+	if c.Expired {
+		// The record was deleted before it expired, and that delete was held here, or this agent has missed it.
 		return "it had been deleted there, and its values have expired"
 	}
 	switch remote := reasonAgainstRemoteDelete(p, c); {
@@ -93,8 +107,10 @@ func reasonAgainstDelete(p *plan.Planner, c *plan.ErasedCopy) string {
 	return ""
 }
 
-// reasonAgainstRemoteDelete returns why an ordinary delete by the erasing site would leave the copy, or "".
+// reasonAgainstRemoteDelete returns why the agent would not delete the copy if the erasing site had merely deleted the record, or
+// "". An erasure thus deletes no more than an ordinary delete would.
 func reasonAgainstRemoteDelete(p *plan.Planner, c *plan.ErasedCopy) string {
+	// Find an erasure by another author whose site may delete, both now and under the pact's version at that time.
 	i := slices.IndexFunc(c.Tombstones, func(r crdt.Register) bool {
 		then := cmp.Or(p.Pact.Earlier(r.Op.PactVersion), p.Pact)
 		return !p.IsOwnAuthor(r.Op.Author) && p.Pact.MayDelete(r.Op.Author.Site) && then.MayDelete(r.Op.Author.Site)
@@ -114,7 +130,8 @@ func reasonAgainstRemoteDelete(p *plan.Planner, c *plan.ErasedCopy) string {
 	return ""
 }
 
-// endCopyRead handles a failed read of a copy, and reports false if that is to be retried like any other.
+// endCopyRead handles a failed read of a copy. A copy that is not found counts as deleted. A copy that was merged or cannot be
+// read gets a task. ended is false after any other fault, such as a timeout, and the caller then retries the read as usual.
 func endCopyRead(p *plan.Planner, c *plan.ErasedCopy, fault *model.Fault) (ended bool) {
 	switch {
 	case fault.Class == connectors.ClassNotFound && fault.MergedInto == "":

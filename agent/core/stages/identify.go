@@ -11,6 +11,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file has the Identify stage, which gets every read of a local record without a link, such as a new ticket. identify first
+// checks whether the ticket has moved here from another project, or is the result of the agent's own create. admit then passes
+// any other record through the gate, and links it (identify_link.go) or shares it (identify_share.go). A record that had a link
+// in an earlier sync takes a detour through identify_adopt.go.
+
 // IdentifyInput is what [Identify] reads: a local record that has no link.
 type IdentifyInput struct {
 	*Planners
@@ -74,7 +79,8 @@ func identify(p *IdentifyInput) NewLink {
 		p.Do(plan.LinkCreated{Intent: own, Key: p.Rec.Key})
 		return NewLink{Linked: true}
 	case (p.Rec.CreatedBy.Self || p.Self.IsRecovered()) && !p.IsCaughtUp():
-		// The store may be stale. A counter that is shared twice would double without causing a conflict.
+		// The store may be stale, and may have forgotten that the record is shared. A counter that is shared twice would double
+		// without causing a conflict.
 		p.WaitBriefly("the feed may show that the record was shared before")
 		return NewLink{}
 	}
@@ -84,11 +90,14 @@ func identify(p *IdentifyInput) NewLink {
 	return admit(p)
 }
 
-// mayHaveMoved reports whether the record that a peer has linked is this one, and has left the peer or may have.
+// mayHaveMoved reports whether the record may have moved here from a peer, which is another project of the same binding. m
+// describes the record with the same key that the peer has linked. The result is true if the peer no longer returns that record,
+// and also while the peer has yet to check.
 func mayHaveMoved(p *IdentifyInput, m *plan.Move) bool {
 	sh := m.Shadow
 	switch {
-	case p.Rec.Deleted, sh.Created != 0 && sh.Created != model.Millis(p.Rec.Created): // two repositories may use the same keys
+	case p.Rec.Deleted, sh.Created != 0 && sh.Created != model.Millis(p.Rec.Created):
+		// A different time of creation means a different record. Two repositories may use the same keys, for example.
 		return false
 	case plan.Admit(p.Context, plan.Claim{Linked: true, Exempt: sh.Exempt || sh.IsFollower()}).Verdict != plan.Admitted:
 		return false
@@ -98,7 +107,8 @@ func mayHaveMoved(p *IdentifyInput, m *plan.Move) bool {
 	return m.Busy || m.Queued || p.Attempts == 0
 }
 
-// followMove gives a record the link that it has in a peer, once that is known to have lost it. Otherwise the partners would get it twice.
+// followMove moves the link from the peer to this system, once the peer is known to have lost the record. Until then, it has the
+// peer read the record, and waits. Sharing the record anew would give the partners a second copy.
 func followMove(p *IdentifyInput, m *plan.Move) NewLink {
 	if p.ID = m.Shadow.ID; m.Absent && !m.Busy {
 		p.Do(plan.TakeLink{Move: m})
@@ -113,14 +123,18 @@ func followMove(p *IdentifyInput, m *plan.Move) NewLink {
 	return NewLink{}
 }
 
-// isCandidate reports whether the record could be linked at all: it is no copy of an erased record, no duplicate, not deleted, and not excluded.
+// isCandidate reports whether the record could be linked at all. It cannot if it is the copy of an erased record, a duplicate
+// that a late create has made, or excluded by an operator. A deleted record cannot be linked either, unless it comes from a
+// create that the store has forgotten. isCandidate also closes the holds that the successful read has made obsolete.
 func isCandidate(p *IdentifyInput) bool {
-	if c := p.Local.Copy; c != nil && readErasedCopy(p, c) { // a new record with its natural key must neither reach it nor duplicate it
+	if c := p.Local.Copy; c != nil && readErasedCopy(p, c) {
+		// A new shared record with the same natural key must neither be linked to the copy nor be created beside it.
 		refuse(p, plan.Admission{Verdict: plan.Erased}, !p.Rec.Deleted || p.Sys.Capabilities.Archives)
 		return false
 	}
 	p.CloseHoldWithCode(p.LocalID(), model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeRecordBug)
-	if len(p.Sys.KeyTargets) == 0 { // otherwise its age limits the wait for a missing target
+	if len(p.Sys.KeyTargets) == 0 {
+		// A row with foreign keys keeps this hold, because the hold's age limits the wait for a missing target.
 		p.CloseHoldWithCode(p.LocalID(), model.CodeRefWaiting)
 	}
 	if lifecycle.CloseRestrictedUnlinked(p.Planner); lifecycle.HandleKnownDuplicate(p.Fields, p.Local.Duplicate) {
@@ -135,34 +149,42 @@ func isCandidate(p *IdentifyInput) bool {
 	return !p.Local.Excluded
 }
 
-// Candidate returns the ID that an unlinked local record has or would get in the pact. keyMatch reports that the pact has a record with
-// the same natural key.
+// Candidate returns the ID that an unlinked local record has or would get in the pact. In order of preference, the ID comes from
+// a link in an earlier sync, from the correlation key of a record that the agent has created, from the natural key, or from the
+// local key. keyMatch is true if the record is to be matched with a shared record by its natural key.
 func Candidate(p *IdentifyInput) (id crdt.RecordID, keyMatch bool) {
 	byKey, keyMatch := p.Local.ByKey, p.Local.KeyMatch
 	named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation)
 	switch f := &p.Local.Adoption; {
 	case isAdopting(p) && f.Follows != "":
+		// The record was a follower, which only receives the status and the comments of f.Record. It needs an ID of its own.
 		return p.DeriveID("follower", p.System, p.Rec.Key, f.Record.String(), p.ErasedAs[p.Rec.Key]), false
 	case isAdopting(p):
 		return f.Record, false
 	case !ok || !p.Rec.CreatedBy.Self:
-	case p.Pact.PrimaryKey: // a table may keep the correlation key of a deleted row for the next one
-		if byKey == named { // a lost store may not have published the link
+		// The agent has not created the record, or the record has no correlation key.
+	case p.Pact.PrimaryKey:
+		// The correlation key does not decide here, because a table may keep the key of a deleted row for the next row.
+		if byKey == named {
+			// The agent has created the row. If its store was lost before it published the link, the row is relinked, not matched
+			// by key.
 			link := p.LinkRegister(named)
 			keyMatch = keyMatch && !link.IsZero()
 		}
-	case p.Record(named).Shadow != nil: // a user copied the record with its correlation key
+	case p.Record(named).Shadow != nil:
+		// Another local record has the link, so a user has cloned that record together with its correlation key.
 	case p.IsShared(named):
 		return named, false
 	default:
-		// Either the record was created for another pact or type, and named is as good as any ID, or its ops were lost with a store, and named
-		// lets its other copies find it.
+		// The pact has no record with the ID named. The agent may have created the local record for another pact or type, and
+		// named is then as good as any ID. Or the record's ops were lost with a store, and named lets its other copies find it.
 		return cmp.Or(byKey, named), keyMatch
 	}
 	return cmp.Or(byKey, p.LocalID()), keyMatch
 }
 
-// admit passes a record that no open create explains through the gate, and links or shares it.
+// admit passes a record that no open create explains through the gate. It then links the record to a shared record that the pact
+// already has, or shares it as a new record. The result is zero if the record is refused, held or waiting.
 func admit(p *IdentifyInput) NewLink {
 	id, keyMatch := Candidate(p)
 	claim := claimOf(p, id, keyMatch)
@@ -178,7 +200,8 @@ func admit(p *IdentifyInput) NewLink {
 	switch {
 	case !admitted:
 		p.ID = id
-	case p.Local.FormerCertain: // the link was lost with the store
+	case p.Local.FormerCertain:
+		// The row was linked to Former until the store was lost.
 		p.ID = p.Local.Former
 		return link(p, 0)
 	case !p.Local.Erased.IsZero():
@@ -189,6 +212,7 @@ func admit(p *IdentifyInput) NewLink {
 	}
 	switch {
 	case a.Linkable && !keyMatch && p.IsShared(p.ID):
+		// The pact already has this very record, so only the link is missing.
 		return relink(p, claim.Exempt && !a.Matches)
 	case !admitted:
 		refuse(p, a, keyMatch)
@@ -207,41 +231,52 @@ func admit(p *IdentifyInput) NewLink {
 	return NewLink{Linked: true, DigestPublished: true}
 }
 
-// claimOf returns the evidence that the record belongs to the pact. id and keyMatch are the results of Candidate.
+// claimOf returns the agent's own evidence that the record belongs to the pact, which the gate needs. id and keyMatch are the
+// results of Candidate.
 func claimOf(p *IdentifyInput, id crdt.RecordID, keyMatch bool) (c plan.Claim) {
 	c.Unselected, c.Continues = awaitsRequest(p), continuesPair(p)
-	// The agent has created such a row for this sync, and has lost its link with the store.
+	// A row that has lost its link with the store continues in this sync, unless another sync has owned it.
 	if lostLink := p.Local.FormerCertain || !p.Local.Former.IsZero() && !p.Local.Erased.IsZero(); lostLink && p.Origin.FormerOwner == "" {
 		c.Continues = true
 	}
-	if keyMatch { // which is no evidence, because a partner can guess natural keys
+	if keyMatch {
+		// A matching natural key is no evidence, because a partner can guess natural keys.
 		c.Unselected = c.Unselected || len(p.Pact.Members) > 1 && awaitsBackfill(p)
 		return c
 	}
 	r := p.LinkRegister(id)
-	if c.Unselected = c.Unselected && r.IsZero(); !p.IsShared(id) { // with a link, it was requested before the store was lost
+	// A link register shows that somebody had asked to share the record before the store was lost.
+	if c.Unselected = c.Unselected && r.IsZero(); !p.IsShared(id) {
 		return c
 	}
 	link, _ := p.OpenLink(&r)
 	named, _ := p.CorrelatedID(p.Pact, p.Rec.Correlation)
 	created := p.Rec.CreatedBy.Self && named == id
-	if isAdopting(p) { // unlike a link, a former one does not take a record from another sync
+	if isAdopting(p) {
+		// The link in an earlier sync passes on its exemption, unless another sync claims the record now.
 		c.Exempt = p.Local.Adoption.Exempt && p.Claimant() == ""
 		return c
 	}
 	c.Linked = link.Key == p.Rec.Key && !link.Unlinked
-	c.Exempt = created && r.IsZero() || (created || c.Linked) && link.Exempt
+	// An exempt record syncs without matching the binding. The agent's own copy is exempt if its link was never published.
+	// Otherwise the link register says whether the record is exempt.
+	unpublishedCopy, linkApplies := created && r.IsZero(), created || c.Linked
+	c.Exempt = unpublishedCopy || linkApplies && link.Exempt
 	return c
 }
 
-// awaitsRequest reports whether a record is shared only on request, and nobody has made one. That applies to all records of a manual system,
-// to those of a trial, which must reach only the sync that is tried, and to one that names its counterpart, which needs no copy.
+// awaitsRequest reports whether the record is shared only on request, and nobody has asked for it. Three kinds of record need a
+// request. The first is a record of a manual system, unless its shared parent brings it into scope. The second is a record that
+// names its counterpart in a field, and so needs no copy. The third is a trial record, which must reach only the sync that is
+// being tried.
 func awaitsRequest(p *IdentifyInput) bool {
 	_, hasCounterpart := linkInField(p.Planner)
-	return (p.Sys.Manual && !p.FollowsParent || hasCounterpart || p.Rec.IsTrial()) && !isSelected(p)
+	manual := p.Sys.Manual && !p.FollowsParent
+	return (manual || hasCounterpart || p.Rec.IsTrial()) && !isSelected(p)
 }
 
-// awaitsBackfill reports whether a record is old, and neither a backfill, its shared parent nor a reference to it has selected it.
+// awaitsBackfill reports whether the record is too old to be shared by itself, and nothing has selected it. A backfill, a
+// request, a shared parent or a reference from a shared record would select it.
 func awaitsBackfill(p *IdentifyInput) bool {
 	return p.Sys.PredatesBackfill(p.Rec) && !isSelected(p) && !p.Local.Awaited && !p.FollowsParent
 }
@@ -255,7 +290,9 @@ func IsMeantToBeShared(p *IdentifyInput) bool {
 	return verdict == plan.Admitted || verdict == plan.MatchFailed
 }
 
-// refuse handles a record that the gate has refused with a.
+// refuse handles a record that is not to be linked. a is the gate's result. The record stays in the index of natural keys, so
+// that the agent creates no second record with its key. If keyMatch is true, the shared records with that natural key get a hold,
+// because they cannot be created here.
 func refuse(p *IdentifyInput, a plan.Admission, keyMatch bool) {
 	p.Do(plan.ForgetUnlinked)
 	p.Do(plan.IndexUnlinked{OutOfScope: true})
@@ -269,7 +306,8 @@ func refuse(p *IdentifyInput, a plan.Admission, keyMatch bool) {
 	}
 }
 
-// awaitKeys reports whether the record may belong to a shared one whose encryption key is missing.
+// awaitKeys makes the record wait if it may belong to a shared record that the agent cannot decrypt yet. It reports whether the
+// record waits.
 func awaitKeys(p *IdentifyInput, keyMatch bool) bool {
 	if !p.LacksKeys(p.ID) && (keyMatch || !p.Local.SealedKey) {
 		return false
@@ -279,9 +317,12 @@ func awaitKeys(p *IdentifyInput, keyMatch bool) bool {
 	return true
 }
 
-// holdIfNeighborHasRival holds the record if another pact has linked a different local record under the same natural key, and one of the
-// two bindings only links what the other creates. Otherwise each pact could choose its own of two duplicates, and both would stand for one
-// record of the partner.
+// holdIfNeighborHasRival holds the record if it has a rival, and reports whether it did. A rival is a different local record with
+// the same natural key that a neighbor has linked. A neighbor is another pact's sync of the same local records. It counts only if
+// one of the two bindings merely links what the other binding creates.
+//
+// Take two contacts with one e-mail address. Without the hold, each pact could link a different contact, and both contacts would
+// stand for one record of the partner.
 func holdIfNeighborHasRival(p *IdentifyInput) bool {
 	rival := p.Local.Rival
 	if rival == nil {
@@ -294,14 +335,15 @@ func holdIfNeighborHasRival(p *IdentifyInput) bool {
 	return true
 }
 
+// holdDuplicateKey holds the record because the linked local record rival has the same natural key.
 func holdDuplicateKey(p *IdentifyInput, rival *shadow.Record, message string) {
 	h := p.LocalHold(p.LocalID(), model.CodeDuplicateKey, message)
 	h.Rival = rival.Key
 	p.OpenHold(h)
 }
 
-// debounce schedules another read of a record that a user created, if any of the given fields changed within its debounce time. It
-// reports whether it did.
+// debounce puts off a record that a user has created and may still be typing in, and reports whether it did. It schedules another
+// read if any of the fields in mapped has changed within its debounce time.
 func debounce(p *IdentifyInput, mapped []crdt.Field) bool {
 	due := plan.DebounceDeadline(p.Fields, mapped)
 	if due <= p.Now || p.Rec.CreatedBy.Self {
@@ -313,7 +355,7 @@ func debounce(p *IdentifyInput, mapped []crdt.Field) bool {
 	return true
 }
 
-// rememberExisting keeps p.Local.Existing for the next read.
+// rememberExisting stores that a waiting record is older than the sync, so that p.Local.Existing is still true at its next read.
 func rememberExisting(p *IdentifyInput) {
 	if p.Local.Existing {
 		p.Do(plan.AwaitDecision{Kind: model.ExistingReleased, Item: p.Item()})

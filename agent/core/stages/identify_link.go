@@ -15,24 +15,32 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// link links the record to p.ID, and publishes that. See [plan.Planner.Link] for generation.
+// This file has the part of [Identify] that links a local record to p.ID, a shared record that the pact already has. relink
+// restores a link that the agent has lost. linkByKey links by a natural key, as when both sides have a contact with the same
+// e-mail address.
+
+// link links the record to p.ID, and publishes the link. generation is the agent's generation, or 0 if the fields must be
+// recovered as after a lost store.
 func link(p *IdentifyInput, generation uint64) NewLink {
 	p.Link(p.Rec.Key, generation)
 	p.Do(plan.PublishPlainLink)
 	return NewLink{Linked: true}
 }
 
-// relink links the record to one that the pact already has. Every field then goes through initial sync. If that has another local record,
-// this one is marked as unlinked instead.
+// relink links the record to p.ID, which the pact already has. Every field then goes through initial sync. If exempt is true, the
+// record syncs without matching the binding. If p.ID is linked to another local record, relink marks this record as unlinked
+// instead.
 func relink(p *IdentifyInput, exempt bool) NewLink {
-	if hasLocalRecord(p) { // an operator has linked it; the register no longer shows the unlink of this one
+	if hasLocalRecord(p) {
+		// An operator has linked the other local record. That link has replaced this record's unlink in the link register.
 		p.Journal(p.ID, journal.Line{Kind: journal.Unlinked, Note: "unlinked from " + string(p.Rec.Key)})
 		p.Do(plan.Exclude)
 		return NewLink{}
 	}
 	generation := p.Self.Generation
 	if r := p.LinkRegister(p.ID); p.Rec.CreatedBy.Self && r.IsZero() && !isAdopting(p) {
-		generation = 0 // the store was lost before it published the link: see plan.InitialScalar
+		// The agent has created the record, and lost its store before it published the link; see plan.InitialScalar.
+		generation = 0
 	}
 	link(p, generation)
 	p.EditShadow().Exempt = exempt
@@ -45,7 +53,8 @@ func hasLocalRecord(p *IdentifyInput) bool {
 	return sh != nil && !sh.State().IsDetached() && code != model.CodeNotFound && code != model.CodeMaybeMoved
 }
 
-// linkByKey links the record to p.ID, which has the same natural key. If that is linked to another existing record, it opens a hold instead.
+// linkByKey links the record to the shared record p.ID, which has the same natural key. If p.ID is linked to another local record
+// that still exists, the two local records are duplicates, and linkByKey holds this record instead.
 func linkByKey(p *IdentifyInput) NewLink {
 	switch r := p.Record(p.ID); {
 	case r.Write != nil && (r.Write.AwaitsDriver() || r.Write.Kind == connectors.WriteCreate):
@@ -64,10 +73,12 @@ func linkByKey(p *IdentifyInput) NewLink {
 	}
 }
 
-// replace links the record to p.ID, which has no existing local record. old is the shadow of the previous one, or nil.
+// replace links the record to p.ID, whose local record is gone or never existed. old is the shadow of the local record that is
+// gone, or nil. The record inherits that shadow. If p.ID was deleted, a record that was created after the delete revives it.
 func replace(p *IdentifyInput, old *shadow.Record) NewLink {
 	life := p.Life(p.ID)
-	falseDelete := old != nil && p.IsOwnAuthor(life.Op.Author) // a move whose old key was read first, and treated as a delete
+	// If a record moves to a new key and the agent reads the old key first, the agent mistakes the move for a delete.
+	falseDelete := old != nil && p.IsOwnAuthor(life.Op.Author)
 	revived := plan.IsValidDelete(&life) && (falseDelete || plan.CreatedAfter(p.Env, p.Context, &life))
 	out := NewLink{Linked: true, Due: PlainLinkDue, Revived: revived}
 	switch {
@@ -76,7 +87,8 @@ func replace(p *IdentifyInput, old *shadow.Record) NewLink {
 	case old == nil:
 		p.Link(p.Rec.Key, p.Self.Generation)
 	default:
-		if p.Shadow = old; entries.MoveCollections(p.Entries) { // continue with the next batch
+		if p.Shadow = old; entries.MoveCollections(p.Entries) {
+			// Only one batch of the entry links has moved. Another read is queued, and continues with the next batch.
 			p.Do(plan.IndexUnlinked{})
 			return NewLink{}
 		}
@@ -87,8 +99,8 @@ func replace(p *IdentifyInput, old *shadow.Record) NewLink {
 	return out
 }
 
-// linkRow links a row to p.ID, which owns its primary key and has no local row. A row that differs is held instead, until an operator or the
-// policy for existing rows chooses a side.
+// linkRow links a row to the shared record p.ID, which has the same primary key and no local row yet. If the values of the two
+// differ, they may be unrelated rows. The row is then held until an operator or the policy for existing rows chooses a side.
 func linkRow(p *IdentifyInput) NewLink {
 	h := p.LocalHold(p.LocalID(), model.CodeKeyCollision, "")
 	h.Version = p.DesiredID(p.KeyOf(p.ID, crdt.FieldLifecycle))
@@ -106,7 +118,8 @@ func linkRow(p *IdentifyInput) NewLink {
 		return NewLink{}
 	case deferRow(p):
 		return NewLink{}
-	case d != nil: // their equal foreign keys may mean different rows
+	case d != nil:
+		// The target of a foreign key is not linked yet, so equal values in the two databases may name different rows.
 		p.AwaitDependency(p.LocalHold(h.Record, model.CodeRefWaiting, "not linked yet: field "+string(d.Field)+" refers to "), d)
 		p.Do(plan.IndexUnlinked{})
 		return NewLink{}
@@ -119,12 +132,13 @@ func linkRow(p *IdentifyInput) NewLink {
 	return NewLink{Linked: true}
 }
 
-// chooseSide returns whose values a differing row gets, or "" if an operator must decide. h is its hold.
+// chooseSide returns whose values a differing row gets, or "" if an operator must decide. h is the hold that the row would get.
 func chooseSide(p *IdentifyInput, h *model.Hold, differing []crdt.Field) model.Choice {
 	switch d, policy := p.Record(h.Record).Holds.Approval(""), p.Local.Policy; {
 	case d.Approves(h):
 		return d.Choice
-	case !p.Local.Existing, policy == "", policy == model.InitialSyncHold: // rows that were inserted at two sites are no copies of each other
+	case !p.Local.Existing, policy == "", policy == model.InitialSyncHold:
+		// The policy applies only to rows that are older than the sync. Two newer rows with one key were inserted independently.
 		return ""
 	case policy == model.InitialSyncLocal, policy == model.InitialSyncNewest && plan.IsLocalNewer(p.Fields, differing):
 		return model.ChooseMine
@@ -132,6 +146,8 @@ func chooseSide(p *IdentifyInput, h *model.Hold, differing []crdt.Field) model.C
 	return model.ChooseTheirs
 }
 
+// holdCollision opens the hold h for a row that differs from the shared record with its primary key. The message names the
+// differing fields.
 func holdCollision(p *IdentifyInput, h model.Hold, differing []crdt.Field) {
 	names := lists.Strings(differing[:min(len(differing), maxNamedFields)])
 	if more := len(differing) - len(names); more > 0 {
@@ -150,7 +166,8 @@ func holdCollision(p *IdentifyInput, h model.Hold, differing []crdt.Field) {
 			p.Pact.Record, strings.Join(names, ", "))
 	}
 	p.Do(plan.IndexUnlinked{})
-	if refused, _ := p.Hold(p.ID, ""); refused.IsRefusedCreate() { // this row was the reason
+	if refused, _ := p.Hold(p.ID, ""); refused.IsRefusedCreate() {
+		// The system has refused to create the shared record because this row has its key. The new hold says so instead.
 		p.CloseHold(p.ID, "")
 	}
 	p.Do(plan.EndBackoff{Item: model.RecordItem(p.ID)})
@@ -158,7 +175,8 @@ func holdCollision(p *IdentifyInput, h model.Hold, differing []crdt.Field) {
 	p.OpenHold(h)
 }
 
-// deferRow reports whether an unlinked row waits for the target of a foreign key.
+// deferRow makes an unlinked row wait if the target of one of its foreign keys is held or unread. It reports whether the row
+// waits.
 func deferRow(p *IdentifyInput) bool {
 	if !awaitNewTarget(p.Planner, p.LocalID(), p.Local.NewTarget) {
 		return false
@@ -170,8 +188,8 @@ func deferRow(p *IdentifyInput) bool {
 	return true
 }
 
-// describeDuplicate explains why p.Rec cannot take the shared record of sh. The local record of sh
-// may not show the same natural key, if the change to it is held.
+// describeDuplicate returns the message for a record whose natural key belongs to the linked record of sh. That linked record may
+// show another key in its system, if a change of its key field is held. The message then says so.
 func describeDuplicate(p *IdentifyInput, sh *shadow.Record) string {
 	const consequence = "; this record is not shared until one of the keys is changed"
 	other := "local record " + lifecycle.NameOf(sh)

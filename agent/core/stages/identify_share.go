@@ -10,11 +10,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// deferSharing reports whether a record that is in scope must not be shared yet. It then opens a hold, unless the binding sends nothing,
-// or the record only awaits a backfill or the decision about existing records.
+// This file has the last part of [Identify], for a record that is in scope and new to the pact, such as a new ticket.
+// deferSharing checks whether the record must wait, and share adds it to the pact.
+
+// deferSharing reports whether a record that is in scope must not be shared yet. Usually the record then gets a hold. It gets no
+// hold if the binding sends nothing, or if the record only awaits a backfill or the decision about existing records.
 func deferSharing(p *IdentifyInput) bool {
 	unshared := awaitsBackfill(p) || sendsNoFields(p)
-	p.CloseHoldWithCode(p.LocalID(), model.CodeKeyCollision) // the other row is gone
+	// No shared record has this row's primary key any more, so an earlier collision is over.
+	p.CloseHoldWithCode(p.LocalID(), model.CodeKeyCollision)
 	if awaitDecision(p, unshared) || unshared || deferRow(p) {
 		return true
 	}
@@ -26,24 +30,32 @@ func deferSharing(p *IdentifyInput) bool {
 	return held
 }
 
-// awaitDecision reports whether an existing record without a key waits, because the partner may have a copy of it. unshared means that it is
-// not to be shared anyway, because it is too old or the binding sends nothing.
+// awaitDecision handles a record that is older than the sync and has no natural key. The partner may have a copy of such a ticket
+// that somebody made by hand, so an operator must decide whether existing records are copied or linked. awaitDecision reports
+// whether the record is kept back, either for that decision or for the linking that follows it.
+//
+// unshared is true if the record is not to be shared anyway, because it is too old or the binding sends nothing. Such a record
+// can still be linked.
 func awaitDecision(p *IdentifyInput, unshared bool) bool {
-	if !p.IsGuarded(p.System) || p.DryRun || !p.Local.Existing && (!unshared || !p.Sys.PredatesBackfill(p.Rec)) {
+	isOld := func() bool { return p.Local.Existing || unshared && p.Sys.PredatesBackfill(p.Rec) }
+	if !p.IsGuarded(p.System) || p.DryRun || !isOld() {
 		return false
 	}
 	switch phase := model.Phase(p.State.GetExisting().GetPhase()); {
 	case phase.IsUndecided() && unshared:
-		if p.Times.GetConnectedMillis() != 0 { // otherwise the lost store had the decision
+		// The time of connection is 0 in a store that replaces a lost store. The decision was then made in the lost store.
+		if p.Times.GetConnectedMillis() != 0 {
 			p.Do(plan.AwaitDecision{Kind: model.ExistingPassive, Item: p.Item()})
 		}
 	case phase.IsUndecided():
-		if p.Do(plan.AnnounceExisting); p.Sys.OnExisting == model.ChooseCopy { // whichever system goes first
+		if p.Do(plan.AnnounceExisting); p.Sys.OnExisting == model.ChooseCopy {
+			// The binding says to copy, so it does not matter which system's records go first.
 			p.Do(plan.CopyExisting)
 			return false
 		}
 		p.Do(plan.AwaitDecision{Kind: model.ExistingWaiting, Item: p.Item()})
 	case !phase.Links() || phase == model.PhaseLinked && !unshared:
+		// Existing records are copied, or the linking is over and the remaining records are shared.
 		return false
 	default:
 		if p.Do(plan.IndexExisting); !unshared {
@@ -53,15 +65,18 @@ func awaitDecision(p *IdentifyInput, unshared bool) bool {
 	return true
 }
 
-// holdIfLinksUnreadable holds a new record while the pact has links that a lost store sealed with an unavailable key.
+// holdIfLinksUnreadable holds a new record while the pact has link registers that a lost store has sealed with a key that the
+// agent lacks. The record may be shared already. The result is true if the record is held, which an operator's approval ends.
 func holdIfLinksUnreadable(p *IdentifyInput) bool {
 	return p.HasUnreadableLinks(p.System, p.State) && p.HoldUnlessApproved(p.LocalHold(p.LocalID(), model.CodeLinkUnreadable,
 		"the record may be shared already: the links of a lost store cannot be read without its recovery key"))
 }
 
-// awaitReference reports whether the record refers to an unshared parent, or to an unshared record of a type that precedes its own.
-// Its hold is quiet while the agent reads that record.
-// A target that turns out not to be shared holds the record only if the reference is required or part of an item.
+// awaitReference asks for the unshared records that this record refers to, and reports whether this record waits for one of them.
+// Those targets are its parent, and records of a type that precedes its own type. For example, a subtask waits for its parent.
+//
+// The hold is quiet while the agent reads the target. If the target turns out not to be shared, the record stays held only if the
+// reference is required or is part of an item.
 func awaitReference(p *IdentifyInput) bool {
 	for _, target := range p.Local.Unshared {
 		p.Do(plan.RequestTarget{Target: target, Referrer: plan.LocalPlace(p.System, p.Rec.Key), IsParent: target.System == p.System})
@@ -83,7 +98,8 @@ func share(p *IdentifyInput) {
 	p.Do(plan.IndexShared)
 	emitFirstShadowDigest(p.Planner)
 	markBackfill(p)
-	if p.Sys.ShareNumber && (p.Local.Existing || p.Sys.HasTickets()) { // another site may link it by its number, or name it in the copy
+	if p.Sys.ShareNumber && (p.Local.Existing || p.Sys.HasTickets()) {
+		// Another site may link the record by its number, or name that number in the copy.
 		key, number := plan.NumberOf(p.Planner)
 		p.Do(plan.EmitAfter{Op: plan.PolledOp(key, number)})
 	}
@@ -93,14 +109,17 @@ func share(p *IdentifyInput) {
 	reportShared(p.Planner)
 }
 
-// markBackfill emits the backfill register of a record that is being shared, unless a live edit caused the sharing.
+// markBackfill tells the other sites that the record being shared is old, by setting its backfill register. It does nothing if a
+// live edit has caused the sharing. An existing record that may have a handmade copy always gets the register, with a special
+// value.
 func markBackfill(p *IdentifyInput) {
 	updatedMillis := model.Millis(p.Rec.Updated)
 	if p.ClockAhead.Abs() >= plan.MinClockCorrection {
 		updatedMillis -= p.ClockAhead.Milliseconds()
 	}
 	mark := value.Bool(true)
-	if p.Local.Existing && p.IsGuarded(p.System) && !p.DryRun { // other sites need it to recognize an existing record
+	if p.Local.Existing && p.IsGuarded(p.System) && !p.DryRun {
+		// Other sites recognize an existing record by this value.
 		mark = value.Text(model.ExistingMark)
 	} else if p.Rec.Updated.IsZero() || updatedMillis >= p.Times.GetBeforeMillis() {
 		return

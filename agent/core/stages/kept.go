@@ -13,17 +13,24 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// KeptPrefix begins the name of the part of a report that concerns a redacted field.
+// This file handles a redaction that does not take full effect. Suppose that a partner masks a password in a ticket's
+// description. The redaction syncs like any edit, but this system may refuse the write, or keep the old text in the ticket's
+// history. The text is then kept. The agent opens a hold, and tells the partner through a report, which is the value of the
+// system's crdt.HeldField register. Start at updateKept.
+//
+// A change conceals text if it masks words or removes a credential; see [plan.TextConcealed].
+
+// KeptPrefix and a field's name form the key under which a report lists a redaction that the system has not carried out.
 const KeptPrefix = "~kept/"
 
-// IsWithdrawable reports whether a redaction in the field f counts as a withdrawal. That is so for the
-// rich text of a record whose entries can be withdrawn.
+// IsWithdrawable reports whether a redaction in the field f counts as a withdrawal, which the other systems must carry out in
+// full. That is so if f is a rich text, and the pact lets users withdraw the record's entries, such as comments.
 func IsWithdrawable(p *pact.Pact, f crdt.Field) bool {
 	field, ok := p.Field(f)
 	return ok && field.Type == pact.TypeRichText && slices.ContainsFunc(p.Fields, func(other pact.Field) bool { return other.Withdraw })
 }
 
-// ReportedKept returns the version that a report has for f, or zero.
+// ReportedKept returns the version of f whose redaction a report lists as not carried out, or zero.
 func ReportedKept(report value.Value, f crdt.Field) crdt.OpID {
 	part, _ := report.Get(KeptPrefix + string(f))
 	if part.AsText() == "" {
@@ -33,8 +40,9 @@ func ReportedKept(report value.Value, f crdt.Field) crdt.OpID {
 	return version
 }
 
-// updateKept reports and holds the fields in which a linked record still shows text that another system
-// has redacted. For a paused record, it also holds a local redaction, which is not sent.
+// updateKept reports and holds the fields in which a linked record still shows text that another system has redacted.
+//
+// It also holds the opposite case: a user has redacted text here, but the record is paused, so the redaction is not sent.
 func updateKept(p *plan.FieldPlanner) {
 	var texts []crdt.Field
 	for i := range p.Pact.Fields {
@@ -74,8 +82,8 @@ func updateKept(p *plan.FieldPlanner) {
 	p.OpenHold(h)
 }
 
-// keptVersion returns the version of f whose redaction the system has not carried out in full, or zero.
-// reported is the previous result.
+// keptVersion returns the version of f whose redaction the system has not carried out in full, or zero. Either the redaction is
+// not written at all, or it is written and users can still read the old text. reported is the result of the previous read.
 func keptVersion(p *plan.FieldPlanner, f crdt.Field, reported crdt.OpID) crdt.OpID {
 	observed, ok := p.Observed(f)
 	if !ok {
@@ -84,6 +92,7 @@ func keptVersion(p *plan.FieldPlanner, f crdt.Field, reported crdt.OpID) crdt.Op
 	if version := blockedRedaction(p, f, observed); !version.IsZero() {
 		return version
 	}
+	// If this read confirms the write of a redaction, that redaction is the one to check.
 	if p.LastWrite.Updates(f) {
 		if w := p.LastWrite.Fields.Get(f); !model.EqualTuple(observed, w.Before) && writeConceals(p, f, w) {
 			reported = w.Version.ID
@@ -95,7 +104,9 @@ func keptVersion(p *plan.FieldPlanner, f crdt.Field, reported crdt.OpID) crdt.Op
 	return crdt.OpID{}
 }
 
-// blockedRedaction returns the pact's version of f if that conceals local text and is not being written.
+// blockedRedaction returns the pact's version of f if that version conceals text which the record still shows, and the agent is
+// not going to write it. The field may be held, the record paused, or the binding may not receive f. Otherwise the result is
+// zero.
 func blockedRedaction(p *plan.FieldPlanner, f crdt.Field, observed model.Tuple) crdt.OpID {
 	h, _ := p.Hold(p.Shadow.ID, f)
 	if !h.IsUnapplied() && !p.Shadow.State().IsPaused() && p.Sys.Binding.Receives(f) {
@@ -131,7 +142,7 @@ func hasUnsentRedaction(p *plan.FieldPlanner, f crdt.Field) bool {
 	return ok && !sh.Observed.Equal(observed) && lossOf(p, f, sh.Observed.Tuple(), observed) == plan.TextConcealed
 }
 
-// conceals reports whether the update in writes a text that was redacted.
+// conceals reports whether the update in carries out a redaction in a withdrawable field.
 func conceals(p *plan.FieldPlanner, in *plan.Intent) bool {
 	for f, w := range in.Fields.All() {
 		if IsWithdrawable(p.Pact, f) && writeConceals(p, f, w) {
@@ -141,11 +152,13 @@ func conceals(p *plan.FieldPlanner, in *plan.Intent) bool {
 	return false
 }
 
+// writeConceals reports whether the write w conceals text that the field f had before.
 func writeConceals(p *plan.FieldPlanner, f crdt.Field, w plan.FieldWrite) bool {
 	return lossOf(p, f, w.Before, model.Overlay(w.Before, w.Writes)) == plan.TextConcealed
 }
 
-// lossOf classifies a change of the local values of f.
+// lossOf returns how much text the field f loses when its local values change from before to after. Values that the binding
+// cannot convert count as a mere correction.
 func lossOf(p *plan.FieldPlanner, f crdt.Field, before, after model.Tuple) plan.TextLoss {
 	old, unmapped := p.Sys.Binding.Get(f, before)
 	current, problem := p.Sys.Binding.Get(f, after)

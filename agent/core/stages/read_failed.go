@@ -14,17 +14,22 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file decides what follows a failed read. A temporary fault is retried with backoff. A linked record that is not found or
+// is forbidden gets a hold, and is not treated as deleted, because it may only be hidden from the agent's account.
+
 // MaxUnlinkedReads limits the attempts to read a listed record that is not synced and that the system does not return.
 const MaxUnlinkedReads = 10
 
-// maxEndedReads is how often a ticket is read after it has disappeared without an alert. That takes about a day. Afterward,
-// a listing or the sweep finds it if it comes back.
+// maxEndedReads is how often a ticket is read again after it has disappeared with only a quiet hold. Those reads take about a
+// day. If the ticket comes back later, a listing or the sweep finds it.
 const maxEndedReads = 300
 
-// maxQuietReads is how often the read of a record may fail alone before it is held. The retries take about a minute.
+// maxQuietReads is how often the read of one record may fail, while the system otherwise works, before the record is held. The
+// retries take about a minute.
 const maxQuietReads = 6
 
-// ReadFailed retries or holds a record whose read has failed, and that has no tombstone.
+// ReadFailed retries or holds a record whose read has failed. It is not called for a missing record that a listing has reported
+// as deleted.
 func ReadFailed(p *CallInput, e *event.ReadFailed) {
 	linked, fault := p.Shadow != nil, &e.Fault
 	if c := p.Call.Copy; c != nil && endCopyRead(p.Planner, c, fault) {
@@ -43,13 +48,16 @@ func ReadFailed(p *CallInput, e *event.ReadFailed) {
 	case e.Oversize:
 		holdUnread(p, model.CodeRecordOversize, "the record's changes are too large to store at once, so it is not synced; shorten its longest texts")
 	case fault.IsInvalidRecord():
-		if holdUnread(p, model.CodeRecordInvalid, fault.Message); linked { // otherwise a queued read would delay creates and deletions; a poll lists the correction
+		if holdUnread(p, model.CodeRecordInvalid, fault.Message); linked {
+			// Only a linked record is read again. The queued read of an unlinked record would delay creates and deletions, and a
+			// poll lists that record anyway once somebody corrects it.
 			readAgain(p, p.Config.MaxRetryDelay())
 		}
-	case !linked && notFound && p.Call.Cause == model.CauseHint: // probably another binding's record; if not, a poll lists it
+	case !linked && notFound && p.Call.Cause == model.CauseHint:
+		// The webhook probably named a record of another binding. If it did not, a poll lists the record.
 	case fault.Class == connectors.ClassThrottled && e.Priority != connectors.PriorityLive:
-		// The quota is reserved for live edits. This does not count as an attempt, so that a live edit of the same record can bring the
-		// read forward.
+		// The remaining quota is reserved for live edits. The failure does not count as an attempt, so that a live edit of the
+		// same record can bring the read forward.
 		again.AtMillis = p.Now + max(fault.RetryAfter, model.MinRetryDelay).Milliseconds()
 		p.Do(again)
 	case !notFound && fault.Class != connectors.ClassDenied:
@@ -69,7 +77,8 @@ func holdUnread(p *CallInput, code, message string) {
 	if p.Shadow == nil {
 		id = p.LocalID()
 	}
-	if p.HoldCode(id) != model.BrakeRestored.Code() { // keep that hold and its decision
+	// The hold of a restored record must not be replaced, because the operator's decision on it would be lost.
+	if p.HoldCode(id) != model.BrakeRestored.Code() {
 		p.OpenHold(p.LocalHold(id, code, message))
 	}
 }
@@ -77,26 +86,33 @@ func holdUnread(p *CallInput, code, message string) {
 // handleMissing handles a record that the system does not return, because it is not found or access is denied.
 func handleMissing(p *CallInput, fault *model.Fault) {
 	sh, notFound := p.Shadow, fault.Class == connectors.ClassNotFound
-	if sh != nil && sh.State().IsDetached() && notFound { // a restore had brought it back
+	if sh != nil && sh.State().IsDetached() && notFound {
+		// A restore had brought the deleted record back, and now it is gone again.
 		p.CloseHoldWithCode(p.ID, model.BrakeRestored.Code())
 	}
 	switch synced := sh != nil && sh.State() == shadow.Synced; {
 	case !synced && p.Call.Attempts >= MaxUnlinkedReads:
 		p.Do(plan.UnindexUnlinked)
-	case !synced: // it may come back
+	case !synced:
+		// The record may come back.
 		readAgain(p, 0)
 	case lifecycle.ConfirmMissing(p.Fields, fault):
-	case p.HoldCode(p.ID) == model.BrakeRestored.Code(): // keep that hold and its decision
+		// The agent or another site has deleted the record, so its absence is expected.
+	case p.HoldCode(p.ID) == model.BrakeRestored.Code():
+		// The hold of a restored record stays, together with the operator's decision on it.
 		readAgain(p, p.Config.MaxRetryDelay())
 	case !holdAbsent(p, fault):
+		// The record is held, and is not read again.
 	case p.Call.Replacement != "":
+		// An unlinked record has the same natural key, and may take over the link when it is read.
 		p.Enqueue(model.KeyItem(p.Call.Replacement))
 	default:
 		readAgain(p, 0)
 	}
 }
 
-// readAgain queues a record that the system has not returned, with backoff but no sooner than after least.
+// readAgain queues a record that the system has not returned. The delay grows with each attempt, and is normally no shorter than
+// least.
 func readAgain(p *CallInput, least time.Duration) {
 	if p.Call.Requeued { // the record may have come back while it was read
 		least = 0
@@ -104,6 +120,7 @@ func readAgain(p *CallInput, least time.Duration) {
 	p.Do(missing(p, p.Item(), p.Call.Attempts, least))
 }
 
+// missing returns the action that queues the item of a missing record with backoff, for no sooner than after least.
 func missing(p *CallInput, it model.Item, attempts uint64, least time.Duration) plan.Wait {
 	return plan.Wait{
 		Place: plan.Place{System: p.System, Item: it}, AtMillis: p.Now + least.Milliseconds(), Backoff: true, Missing: true, Attempts: attempts,
@@ -111,9 +128,11 @@ func missing(p *CallInput, it model.Item, attempts uint64, least time.Duration) 
 	}
 }
 
-// holdAbsent holds a linked record after a call has failed with ClassNotFound or ClassDenied, and reports that to the other sites. It returns
-// false if there is no point in reading the record again, because its entries go to the record that it was merged into, or because
-// it has been gone for long.
+// holdAbsent holds a linked record after a call has failed with ClassNotFound or ClassDenied, and reports the absence to the
+// other sites.
+//
+// poll is true if the record should be read again. It is false if a user has merged the ticket into a synced ticket, which now
+// gets its comments and files. It is also false if the hold is quiet and the record has been gone for long.
 func holdAbsent(p *CallInput, fault *model.Fault) (poll bool) {
 	h := absenceHold(p, fault)
 	a := model.Absence{Merged: fault.MergedInto != "", Moved: fault.Moved, Denied: fault.Class == connectors.ClassDenied}
@@ -136,12 +155,15 @@ func holdAbsent(p *CallInput, fault *model.Fault) (poll bool) {
 	return a.Survivor.IsZero() && (!h.Quiet || p.Call.Attempts < maxEndedReads)
 }
 
+// absenceHold returns the hold of a record that the system does not find.
 func absenceHold(p *CallInput, fault *model.Fault) model.Hold {
 	message := cmp.Or(fault.Message, "the system no longer returns the record; it was deleted, moved or hidden from Entente's account")
 	return p.LocalHold(p.ID, model.CodeNotFound, message)
 }
 
-// followMerge sends the record's new entries to the one that a user has merged it into, and returns that. It returns zero unless that is synced.
+// followMerge handles a ticket that a user has merged into the ticket with the key into, which is called the survivor. New
+// comments and files then go to the survivor. followMerge returns the survivor's shared record, or zero if the survivor is not
+// synced.
 func followMerge(p *CallInput, into connectors.Key) (survivor crdt.RecordID) {
 	p.Do(plan.ForgetMerge)
 	id := p.Call.MergedInto
@@ -151,7 +173,9 @@ func followMerge(p *CallInput, into connectors.Key) (survivor crdt.RecordID) {
 	if sh, code := p.Record(id).Shadow, p.HoldCode(id); sh == nil || sh.State() != shadow.Synced || code == model.CodeNotFound || code == model.CodeDenied {
 		return survivor
 	}
-	if in := p.OpenWrite(); in != nil && !in.AwaitsDriver() { // no read can confirm it; an entry that it has added is found in the survivor
+	if in := p.OpenWrite(); in != nil && !in.AwaitsDriver() {
+		// No read can confirm the open write any more. If the write has added an entry, the agent finds that entry in the
+		// survivor.
 		p.CloseWrite(in)
 	}
 	p.Do(plan.SetSurvivor{Record: id})

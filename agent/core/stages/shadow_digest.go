@@ -12,6 +12,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file decides when a record's shadow digest is published in its link register. After a lost store, the digest shows which
+// local values are edits and which are merely outdated. Each digest costs an op, so the agent publishes a new digest only if the
+// system's history could not tell the same. Start at saveShadowDigest.
+//
+// A table that keeps a position in its database needs no digests. It has plain links, which are link registers without a digest.
+
 // shadowDigestState is what [Confirm] notes for saveShadowDigest, which runs at the end of the read.
 type shadowDigestState struct {
 	// before has the fields that the link register depends on, as they were before this read changed the shadow.
@@ -47,7 +53,8 @@ func currentShadowDigest(p *plan.Planner) *model.ShadowDigest {
 	return c
 }
 
-// emitFirstShadowDigest emits a record's link, with the shadow digest of its shadow if the system needs one.
+// emitFirstShadowDigest publishes a record's link together with its shadow digest. A table that keeps a position gets a plain
+// link.
 func emitFirstShadowDigest(p *plan.Planner) {
 	if p.KeepsPosition(p.System) {
 		p.Do(plan.PublishPlainLink)
@@ -63,7 +70,8 @@ func stateOf(p *plan.Planner, f crdt.Field) fieldState {
 	return fieldState{Field: f, Observed: sh.Observed, Version: sh.Version.ID}
 }
 
-// fieldStates returns the state of each mapped field that the link register depends on.
+// fieldStates returns the state of each mapped field that the link register depends on. In a table that keeps a position, those
+// are only the fields of the natural key.
 func fieldStates(p *plan.Planner) (states []fieldState) {
 	keyOnly := p.KeepsPosition(p.System)
 	for _, f := range p.Sys.Binding.Fields() {
@@ -74,7 +82,8 @@ func fieldStates(p *plan.Planner) (states []fieldState) {
 	return states
 }
 
-// saveShadowDigest publishes a new shadow digest if a rebuilt store would need it.
+// saveShadowDigest runs at the end of a read, and publishes a new shadow digest if a rebuilt store would need it. That is so if
+// state.needed is set, or if a field's shadow has changed in a way that the system's history does not explain.
 func saveShadowDigest(p *Planners, state shadowDigestState) {
 	before, force := state.before, state.needed
 	unchanged := !force && !slices.ContainsFunc(before, func(was fieldState) bool { return stateOf(p.Planner, was.Field) != was })
@@ -83,17 +92,20 @@ func saveShadowDigest(p *Planners, state shadowDigestState) {
 	}
 	if p.KeepsPosition(p.System) {
 		changed := func(was fieldState) bool { return p.DesiredID(p.Key(was.Field)) != was.Version }
-		if force || !state.published && slices.ContainsFunc(before, changed) { // only the key and the exemption concern its link
+		// A plain link depends only on the natural key, and on whether the record is exempt from matching the binding.
+		if force || !state.published && slices.ContainsFunc(before, changed) {
 			p.Do(plan.PublishPlainLink)
 		}
 		return
 	}
 	published := p.Published()
-	if published.Link.IsZero() && p.Sys.Capabilities.Table { // the link was implied under an earlier setup
+	if published.Link.IsZero() && p.Sys.Capabilities.Table {
+		// Under an earlier setup the link followed from the primary key, so it was never published.
 		emitFirstShadowDigest(p.Planner)
 		return
 	}
 	saved := published.ShadowDigest
+	// saved is nil if the link register does not name this local record. saved.IsMissing is true for a plain link.
 	if saved == nil || unchanged && !saved.IsMissing() {
 		return
 	}
@@ -127,7 +139,8 @@ func saveShadowDigest(p *Planners, state shadowDigestState) {
 	})
 }
 
-// listRespellings returns the value of [model.ShadowDigest.Respelled].
+// listRespellings lists the set elements that the system spells differently from the pact, for [model.ShadowDigest.Respelled].
+// The list ends at the size limit.
 func listRespellings(p *plan.Planner) []model.Respelling {
 	var all []model.Respelling
 	size := 0
@@ -149,7 +162,8 @@ func listRespellings(p *plan.Planner) []model.Respelling {
 	return all
 }
 
-// keylessCopies returns the value of [model.ShadowDigest.Copies].
+// keylessCopies returns a hash for each of the newest comments that the agent has written without a correlation key, for
+// [model.ShadowDigest.Copies]. Once the original of such a comment is edited, the text no longer identifies the copy.
 func keylessCopies(p *entries.Planner) []string {
 	if len(p.Rec.Comments()) == 0 {
 		return nil
@@ -164,8 +178,8 @@ func keylessCopies(p *entries.Planner) []string {
 	return copies[max(0, len(copies)-model.MaxShadowDigestCopies):]
 }
 
-// needsShadowDigest reports whether a rebuilt store could not recognize the result of a write to a
-// child collection: an update, a deletion, or a new comment without a correlation key.
+// needsShadowDigest reports whether a rebuilt store could not recognize the result of the write in. That is so for the update or
+// the deletion of an entry, and for a new comment without a correlation key.
 func needsShadowDigest(p *plan.Planner, in *plan.Intent) bool {
 	if in == nil {
 		return false
@@ -177,8 +191,8 @@ func needsShadowDigest(p *plan.Planner, in *plan.Intent) bool {
 		slices.ContainsFunc(p.Rec.Comments(), func(c connectors.Entry) bool { return entries.IsKeylessOwnComment(in.Collection, &c) })
 }
 
-// historyExplains reports whether a rebuilt store can recover the shadow of f from the
-// system's history alone: the value is the agent's own write, and reads back as it was written.
+// historyExplains reports whether a rebuilt store can recover the shadow of f from the system's history alone. It can if the
+// value is the agent's own write, and reads back as it was written. changed is true if this read has changed the shadow of f.
 func historyExplains(p *plan.FieldPlanner, f crdt.Field, changed bool) bool {
 	locals, sh := p.Locals(f), p.Shadow.Fields.Get(f)
 	if !p.HasHistory(locals) {
@@ -191,7 +205,8 @@ func historyExplains(p *plan.FieldPlanner, f crdt.Field, changed bool) bool {
 		return false
 	}
 	if !changed {
-		return true // it was checked when it changed
+		// The value was checked by the read in which it changed.
+		return true
 	}
 	return p.DesiredID(p.Key(f)) != sh.Version.ID || plan.MapsTo(p, f, sh.Observed.Tuple())
 }

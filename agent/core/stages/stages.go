@@ -74,7 +74,9 @@ func Resolve(p *ResolveInput) (writable bool) {
 	if p.OpenWrite() != nil || entries.RemoveDuplicateEntry(p.Entries, p.Captured.duplicates) { // one write at a time
 		return false
 	}
-	if p.Shadow.IsFollower() { // no delete reaches a follower, and it has no edits that could conflict
+	if p.Shadow.IsFollower() {
+		// A follower is a ticket that only receives the status and the comments of another shared record. No delete reaches a
+		// follower, and it has no edits that could conflict.
 		return true
 	}
 	if !lifecycle.Reconcile(p.Entries, &p.Deletion, p.Confirmed.reentered, len(p.Captured.unsettled.Debounced) > 0) {

@@ -34,6 +34,7 @@ func Write(p *WriteInput) {
 	if p.Writable {
 		startWrite(p)
 	}
+	// The system has refused a write to this record. Any change of the record may have removed the cause.
 	if p.Record(p.ID).Holds.Watched {
 		state := fmt.Sprintln(p.Rec.Revision, len(p.Rec.Comments()), len(p.Rec.Attachments()), hex.EncodeToString([]byte(model.Digest(p.Rec.Fields))))
 		p.Do(plan.RetryIfChanged{State: state})
@@ -43,7 +44,8 @@ func Write(p *WriteInput) {
 	saveShadowDigest(p.Planners, p.Confirmed.shadowDigest)
 }
 
-// startWrite starts the first write that the record needs. Fields usually go before comments and files.
+// startWrite starts the first write that the record needs. Fields usually go before comments and files. A ticket that its system
+// has closed for good gets nothing new.
 func startWrite(p *WriteInput) {
 	unsettled := p.Captured.unsettled
 	switch {
@@ -57,8 +59,9 @@ func startWrite(p *WriteInput) {
 	}
 }
 
-// writeFields adopts the versions that the record already has, and starts or schedules one update for the other fields. It reports
-// whether there were any.
+// writeFields starts one update for the record's outdated fields, or schedules it for later. A field that already has the pact's
+// value needs no write: its shadow just takes the new version. missing has the foreign keys that must wait for their targets.
+// outdated is true if any field needs the update.
 func writeFields(p *plan.FieldPlanner, unsettled plan.Unsettled, missing map[crdt.Field]*plan.Dependency) (outdated bool) {
 	planned := plan.Update(p, unsettled, awaitForeignKeys(p, missing))
 	if planned.Len() == 0 {
@@ -82,7 +85,8 @@ func writeFields(p *plan.FieldPlanner, unsettled plan.Unsettled, missing map[crd
 	return true
 }
 
-// updateOf returns the write of an intent's fields.
+// updateOf returns the update that writes an intent's fields. It is conditional on the intent's revision if the system supports
+// that.
 func updateOf(p *plan.FieldPlanner, in *plan.Intent) connectors.Write {
 	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Fields: map[string]value.Value{}}
 	for _, field := range in.Fields.All() {
@@ -94,7 +98,8 @@ func updateOf(p *plan.FieldPlanner, in *plan.Intent) connectors.Write {
 	return w
 }
 
-// awaitForeignKeys holds the foreign keys whose new targets are not linked here, and returns them.
+// awaitForeignKeys holds the foreign keys whose new targets are not linked here, and returns those fields. A field that has the
+// hold of a local edit keeps that hold.
 func awaitForeignKeys(p *plan.FieldPlanner, missing map[crdt.Field]*plan.Dependency) []crdt.Field {
 	if len(missing) == 0 {
 		return nil
@@ -111,8 +116,8 @@ func awaitForeignKeys(p *plan.FieldPlanner, missing map[crdt.Field]*plan.Depende
 	return deferred
 }
 
-// CanWriteFromShadow reports whether a system rejects every update that was planned from an outdated
-// shadow.
+// CanWriteFromShadow reports whether a system may be updated without a read first. The system must then reject every update that
+// was planned from an outdated shadow.
 func CanWriteFromShadow(c *connectors.Capabilities) bool { return c.Conditional && c.UniqueRevisions }
 
 // WriteFromShadow is [Write] for a linked record that was not read, and reports whether it has started an update. If not, the caller must
@@ -137,14 +142,19 @@ func WriteFromShadow(p *plan.FieldPlanner) (started bool) {
 // newer registers.
 func isSettled(p *plan.Planner) bool {
 	sh, r, life := p.Shadow, p.Record(p.ID), p.Life(p.ID)
+	isOutdated := func() bool {
+		return sh.Partial || sh.Generation != p.Self.Generation || sh.Binding != p.Sys.Binding.Revision()
+	}
+	hasOpenWork := func() bool { return r.Write != nil || len(r.Unconfirmed) > 0 || len(r.Holds.Open) > 0 }
 	switch {
-	case !CanWriteFromShadow(&p.Sys.Capabilities), sh.Revision == "", sh.State() != shadow.Synced, sh.SplitWrites, sh.Partial,
-		sh.Generation != p.Self.Generation, sh.Binding != p.Sys.Binding.Revision():
+	case !CanWriteFromShadow(&p.Sys.Capabilities), sh.Revision == "":
 		return false
-	case life.IsZero(), plan.IsDeleted(&life), r.Write != nil, len(r.Unconfirmed) > 0, len(r.Holds.Open) > 0:
+	case sh.State() != shadow.Synced, sh.SplitWrites, isOutdated():
+		return false
+	case life.IsZero(), plan.IsDeleted(&life), hasOpenWork():
 		return false
 	}
-	// Another policy may restore the local value of any field.
+	// While a conflict is open, a policy for the initial sync other than newest may restore the local value of any field.
 	return len(p.Conflicts) == 0 || cmp.Or(p.Sys.OnInitialSync, model.InitialSyncNewest) == model.InitialSyncNewest
 }
 

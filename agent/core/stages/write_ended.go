@@ -14,6 +14,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file decides what follows a write. [WriteEnded] tells three results apart. A write that has succeeded stays open until a
+// read confirms it (succeed). A write that may have happened, as after a timeout, stays open in doubt (doubt). A write that has
+// had no effect is closed, and is then retried or held (fail). [Found] handles the search for a create that is in doubt.
+
 // maxEntryNotFound limits the retries of a change to an entry that reads return but writes do not find.
 // Some systems report a missing permission in that way.
 const maxEntryNotFound = 3
@@ -24,7 +28,8 @@ const maxFailedUpdates = 3
 // maxFailedWithFiles is how often the write of a comment with files is repeated after a temporary failure.
 const maxFailedWithFiles = 2
 
-// firewallStatuses are the HTTP statuses of the error pages that connectors report as ClassUnavailable.
+// firewallStatuses are the HTTP statuses with which a firewall blocks a request. Connectors report such error pages as
+// ClassUnavailable.
 var firewallStatuses = []int{400, 403, 404}
 
 // CallInput is what [WriteEnded], [ReadFailed] and [Found] read: the record of a call to a system that has ended.
@@ -69,7 +74,7 @@ func WriteEnded(p *CallInput, e *event.Written) (out WriteOutcome) {
 	return out
 }
 
-// journalResult adds the API requests of a write to the journal, and its fault.
+// journalResult adds the API requests of a write to the journal. If the write has failed, it also adds the fault.
 func journalResult(p *CallInput, e *event.Written, in *plan.Intent) {
 	subject := in.Record
 	if in.IsEntryWrite() {
@@ -90,7 +95,8 @@ func journalResult(p *CallInput, e *event.Written, in *plan.Intent) {
 	p.Journal(subject, l)
 }
 
-// succeed keeps a write open until a read has shown its result, and links the record that a create has made.
+// succeed keeps a successful write open until a read has shown its result. After a create, it links the new record. due says how
+// [Confirm] must publish that link, if the record was read back.
 func succeed(p *CallInput, e *event.Written, in *plan.Intent) (due LinkDue) {
 	p.Do(plan.RetryAlike{Intent: in})
 	in.State, in.SinceMillis, in.Receipt = plan.IntentDone, p.Now, e.Receipt
@@ -99,13 +105,16 @@ func succeed(p *CallInput, e *event.Written, in *plan.Intent) (due LinkDue) {
 		p.Do(plan.SaveWrite{Intent: in})
 		return LinkNotDue
 	case e.Receipt.Key == "":
+		// The system has not said which record it has created, so the agent must find that record as after a timeout.
 		in.State = plan.IntentInDoubt
 		p.Do(plan.SaveWrite{Intent: in})
 		return LinkNotDue
 	case e.Record == nil:
+		// Confirm does not follow, so LinkCreated publishes the link itself.
 	case p.Sys.Capabilities.History || p.Rec.Deleted || in.MayExist || p.Call.Relinks:
 		due = PlainLinkDue
-	default: // without a history the link needs a shadow digest, and a first link can carry that in the same op
+	default:
+		// In a system without a history the link needs a shadow digest. A first link can carry the digest in the same op.
 		due = ShadowDigestDue
 	}
 	in.Key = e.Receipt.Key
@@ -113,7 +122,8 @@ func succeed(p *CallInput, e *event.Written, in *plan.Intent) (due LinkDue) {
 	return due
 }
 
-// readBack reports whether the record was read after a write. Otherwise it queues that read.
+// readBack reports whether the record was read after the write. If it was not, readBack queues that read. In both cases a read
+// that is still in flight is discarded, because it may predate the write.
 func readBack(p *CallInput, e *event.Written, in *plan.Intent) (wasRead bool) {
 	if p.Do(plan.InvalidateRead); e.Record == nil {
 		p.Enqueue(plan.WorkItem(in))
@@ -121,12 +131,14 @@ func readBack(p *CallInput, e *event.Written, in *plan.Intent) (wasRead bool) {
 	return e.Record != nil
 }
 
-// asDenial returns the fault of a write as a denial if it is one in effect, and else unchanged. A firewall
-// may block one text forever, and a create has no record that could be missing.
+// asDenial returns the fault of a write, with the class ClassDenied if a retry is unlikely to help. There are two such cases. A
+// firewall may block a write with a certain text forever. And if a create fails with ClassNotFound, there is no record that could
+// be missing.
 func asDenial(in *plan.Intent, fault *model.Fault) *model.Fault {
 	addsContent := in.Kind == connectors.WriteCreate || in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteUpdate && !in.AppliesDelete()
 	blocked := fault.Class == connectors.ClassUnavailable && slices.Contains(firewallStatuses, fault.Status)
-	if !addsContent || !blocked && (in.Kind != connectors.WriteCreate || fault.Class != connectors.ClassNotFound) {
+	createNotFound := in.Kind == connectors.WriteCreate && fault.Class == connectors.ClassNotFound
+	if denied := addsContent && (blocked || createNotFound); !denied {
 		return fault
 	}
 	denial := *fault
@@ -134,6 +146,7 @@ func asDenial(in *plan.Intent, fault *model.Fault) *model.Fault {
 	return &denial
 }
 
+// isRefusal reports whether the system has rejected a call as invalid or forbidden.
 func isRefusal(fault *model.Fault) bool {
 	return fault.Class == connectors.ClassInvalid || fault.Class == connectors.ClassDenied
 }
@@ -145,23 +158,29 @@ func retry(p *plan.Planner, it model.Item, attempts uint64, fault *model.Fault) 
 	})
 }
 
-// doubt keeps a write open whose result is ambiguous. The next read repeats an update that has not taken effect, so every read but the first
-// is delayed. wasRead means that the record was read after the write. doubt reports whether a read is due now, and
-// how many attempts precede that read.
+// doubt keeps a write open whose result is ambiguous, and schedules the read that decides it. That read repeats an update that
+// has not taken effect. So only the read after the first attempt is immediate, and later reads back off.
+//
+// wasRead is true if the record was read after the write. due is true if the caller must sync that read-back, or else queue a
+// read. attempts is the number of attempts that precede that read.
 func doubt(p *CallInput, in *plan.Intent, fault *model.Fault, wasRead bool) (due bool, attempts uint64) {
 	if isRefusal(fault) {
-		in.Correlation = "" // another repetition would be rejected too
+		// Without its correlation key the write is not repeated. The system would reject another repetition too.
+		in.Correlation = ""
 	}
 	in.Reply = plan.ReplyOf(fault)
 	p.Do(plan.DoubtWrite{Intent: in})
 	// An update that keeps causing an internal server error must not block the record's other changes. The hold closes if a read shows its effect.
-	if in.Reply == plan.ReplyFailed && in.Kind == connectors.WriteUpdate && !in.AppliesDelete() && in.Correlation == "" && (isRetry(p, in) || in.Attempts >= maxFailedUpdates) {
+	plainUpdate := in.Kind == connectors.WriteUpdate && !in.AppliesDelete() && in.Correlation == ""
+	if in.Reply == plan.ReplyFailed && plainUpdate && (isRetry(p, in) || in.Attempts >= maxFailedUpdates) {
 		holdRefusedField(p, in, fault, model.CodeFailed)
 	}
 	switch {
-	case in.Key == "" || in.Kind == connectors.WriteAddEntry: // these wait before their retry
+	case in.Key == "" || in.Kind == connectors.WriteAddEntry:
+		// A create or a new entry needs no backoff here, because it has a wait of its own before it is retried.
 		return true, 0
-	case p.Call.Reading: // the read-back replaces that read
+	case p.Call.Reading:
+		// A read is in flight, and the read-back replaces it.
 	case in.Attempts > 0:
 		retry(p.Planner, plan.WorkItem(in), in.Attempts, fault)
 		return false, 0
@@ -172,18 +191,21 @@ func doubt(p *CallInput, in *plan.Intent, fault *model.Fault, wasRead bool) (due
 	return true, in.Attempts + 1
 }
 
-// fail closes a write that has had no effect.
+// fail closes a write that has had no effect. Depending on the fault, it then queues the record, retries with backoff, or opens a
+// hold.
 func fail(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	if p.CloseWrite(in); in.Collection == connectors.Attachments {
 		p.Do(plan.ForgetFetched{Child: in.Child})
 	}
-	if len(in.Files) > 0 && (isRefusal(fault) || in.Attempts >= maxFailedWithFiles) { // the next writes show which part is at fault
+	if len(in.Files) > 0 && (isRefusal(fault) || in.Attempts >= maxFailedWithFiles) {
+		// The comment and its files are now written one by one, which shows the part that is at fault.
 		entries.SeparateFiles(p.Entries, in)
 		p.Enqueue(plan.WorkItem(in))
 		return
 	}
 	switch it, notFound := plan.WorkItem(in), fault.Class == connectors.ClassNotFound; {
-	case fault.Class == connectors.ClassConflict, notFound && in.Kind == connectors.WriteDelete: // the latter is deleted already, or hidden
+	case fault.Class == connectors.ClassConflict, notFound && in.Kind == connectors.WriteDelete:
+		// The record has changed since its read, or the record to delete is already deleted or hidden. A read shows what to do.
 		p.Enqueue(it)
 	case isRefusal(fault):
 		holdRefused(p, in, fault)
@@ -191,7 +213,8 @@ func fail(p *CallInput, in *plan.Intent, fault *model.Fault) {
 		entries.HoldRejectedEntry(p.Entries, in, fault)
 	case notFound && in.IsEntryWrite(): // the next read shows whether the record or the entry is missing
 		retry(p.Planner, it, in.Attempts, fault)
-	case notFound && p.Call.Tombstone: // it was listed during the write, and no later listing would end the backoff
+	case notFound && p.Call.Tombstone:
+		// A listing has reported the deletion during the write. A backoff would be wrong, because no later listing would end it.
 		p.Enqueue(it)
 	case notFound:
 		if p.Shadow == nil {
@@ -200,16 +223,19 @@ func fail(p *CallInput, in *plan.Intent, fault *model.Fault) {
 			holdAbsent(p, fault)
 		}
 		p.Do(missing(p, it, in.Attempts, 0))
-	case !p.Call.Reading: // a read in flight leads to a retry
+	case !p.Call.Reading:
+		// If a read were in flight, that read would plan the write again.
 		retry(p.Planner, it, max(p.Call.Attempts, in.Attempts), fault)
 	}
 }
 
 // holdRefused holds the part of a write that the system has refused, and retries the rest.
 func holdRefused(p *CallInput, in *plan.Intent, fault *model.Fault) {
+	// A delete may be refused because other rows still refer to the row. An update that was to unblock a delete may be refused too.
+	blockedDelete := in.Kind == connectors.WriteDelete && fault.Class == connectors.ClassInvalid && (fault.ForeignKey || p.Call.IsTarget)
+	unblocksDelete := in.Kind == connectors.WriteUpdate && in.AppliesDelete() && p.Sys.OnDelete.Delete
 	switch {
-	case in.Kind == connectors.WriteDelete && fault.Class == connectors.ClassInvalid && (fault.ForeignKey || p.Call.IsTarget),
-		in.Kind == connectors.WriteUpdate && in.AppliesDelete() && p.Sys.OnDelete.Delete: // it was to unblock the delete
+	case blockedDelete, unblocksDelete:
 		lifecycle.RetryDelete(p.Planner, in, fault.Message)
 	case in.AppliesDelete():
 		p.OpenHold(model.Hold{
@@ -228,22 +254,26 @@ func holdRefused(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	}
 }
 
-// rejectPerson is [plan.RejectPerson] for a record that may have no link.
+// rejectPerson calls [plan.RejectPerson] for a record that may have no link. handled is true if the system has refused a person,
+// such as an assignee. The write must then be repeated without that person.
 func rejectPerson(p *CallInput, in *plan.Intent, fault *model.Fault) (handled bool) {
 	p.Unlinked(func() { handled = plan.RejectPerson(p.Fields, in, fault) })
 	return handled
 }
 
-// holdRefusedField holds the field of an update that is at fault. If that is unknown, the fields are written
-// one by one. So are those of a retry, because the system may have named the wrong one.
+// holdRefusedField holds the field that has made an update fail: the update's only field, or the field that the system's error
+// names. If the error names no field, the record's fields are written one by one from now on. They are also written one by one if
+// the retry of a refused field fails together with other fields, because the system may have named the wrong field.
 func holdRefusedField(p *CallInput, in *plan.Intent, fault *model.Fault, code string) {
 	retried, alone := isRetry(p, in), in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
-		if _, named := w.Writes.Lookup(fault.Field); !alone && (!named || retried && !fault.IsBlocked()) {
+		mayBeMisnamed := retried && !fault.IsBlocked()
+		if _, named := w.Writes.Lookup(fault.Field); !alone && (!named || mayBeMisnamed) {
 			continue
 		}
 		h := model.Hold{Record: in.Record, Field: f, Key: in.Key, Code: code, Message: fault.Message, Version: w.Version.ID}
-		if _, named := w.Writes.Lookup(fault.Field); named && fault.Unsupported { // its author is told, and nobody else can help
+		if _, named := w.Writes.Lookup(fault.Field); named && fault.Unsupported {
+			// The hold is quiet, because the author of the value is told, and nobody else can help.
 			h.Code, h.Quiet = model.CodeUnsupported, true
 		}
 		blocked := fault.IsBlocked() && plan.KindOf(p.Pact, f).Versioned()
@@ -257,7 +287,7 @@ func holdRefusedField(p *CallInput, in *plan.Intent, fault *model.Fault, code st
 	}
 }
 
-// isRetry reports whether an update has a field that was refused before.
+// isRetry reports whether an update has a field that the system has refused before, and whose retry is due.
 func isRetry(p *CallInput, in *plan.Intent) bool {
 	for f := range in.Fields.All() {
 		if h, _ := p.Hold(in.Record, f); h.Refusal.Due {
@@ -283,18 +313,21 @@ func endDuplicateDelete(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	}
 }
 
-// endUnsubscribe handles the result of writing an unsubscribe to a record that is out of scope. Repeating that write is harmless, so an
+// endUnsubscribe handles the result of writing an unsubscribe, such as a contact's opt-out from e-mails, to a local record that
+// is out of scope and not linked. It adds the outcome to the shared record's hold. Repeating the write is harmless, so an
 // ambiguous result is retried like a failure.
 func endUnsubscribe(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	p.CloseWrite(in)
-	p.Enqueue(model.RecordItem(in.Record)) // it was not synced meanwhile
+	// The shared record was not synced while this write was open.
+	p.Enqueue(model.RecordItem(in.Record))
 	p.Do(plan.InvalidateRead)
 	ending := lifecycle.UnsubscribeApplied
 	switch {
 	case fault == nil:
 	case isRefusal(fault):
 		ending = lifecycle.UnsubscribeRejected + fault.Message
-	case p.Call.Reading: // that leads to a retry
+	case p.Call.Reading:
+		// The read in flight leads to a retry of the write.
 		return
 	default:
 		retry(p.Planner, plan.WorkItem(in), in.Attempts, fault)
@@ -306,12 +339,14 @@ func endUnsubscribe(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	}
 }
 
-// Found handles the result of looking up a create that is in doubt. It links the record that was found, repeats the lookup, or retries the create.
-// shared is for that retry.
+// Found handles the result of a lookup, which searches for the correlation key of a create that is in doubt. If the lookup has
+// found the created record, Found links it. Otherwise it repeats the lookup while the create may still take effect, and then
+// retries the create. shared has the facts for that retry. fault is set if the lookup itself has failed.
 func Found(p *CallInput, shared *plan.SharedFacts, fault *model.Fault) {
 	in := p.Record(p.ID).Write
 	if fault != nil {
-		// A lookup that only checks for the create of a lost store counts as that create, so that intents do not pile up while a system is down.
+		// Some lookups precede a create, to check whether a lost store has made the copy already. If such a lookup fails, the
+		// create counts as failed and is closed. Otherwise intents would pile up while a system is down.
 		if in.IsLookupBeforeCreate() {
 			p.CloseWrite(in)
 		}
@@ -328,7 +363,8 @@ func Found(p *CallInput, shared *plan.SharedFacts, fault *model.Fault) {
 		p.Enqueue(model.KeyItem(p.Call.Found[i].Key))
 		return
 	}
-	// The result may be as old as the start of the lookup, so it proves that the create failed only if that started after the deadline.
+	// The result may be as old as the start of the lookup. So it proves that the create has failed only if the lookup started
+	// after the create's deadline.
 	switch wait := p.Deadline(in) - in.CalledMillis; {
 	case in.CalledMillis > p.Now:
 		p.WaitBriefly("the clock has stepped back during a lookup")
@@ -339,12 +375,15 @@ func Found(p *CallInput, shared *plan.SharedFacts, fault *model.Fault) {
 	}
 }
 
-// isCreated reports whether a record that has the correlation key of the open create is its result.
+// isCreated reports whether the record r, which has the correlation key of the open create, is the result of that create.
 func isCreated(p *CallInput, r plan.FoundRecord) bool {
-	if !r.Linked.IsZero() && p.HoldCode(r.Linked) != model.CodeReplaced { // a user's copy of a record has the same correlation key
-		p.Enqueue(model.KeyItem(r.Key)) // the next lookup then knows whether the system has reused the key
+	// A record that is linked already does not count. A user's clone of a record has the same correlation key, for example.
+	if !r.Linked.IsZero() && p.HoldCode(r.Linked) != model.CodeReplaced {
+		// After this read, the next lookup knows whether the system has reused the local key.
+		p.Enqueue(model.KeyItem(r.Key))
 		return false
 	}
-	link := p.LinkRegister(p.ID) // a deleted record may be the copy from before the shared one was restored
+	// If the shared record was linked here before, a deleted record may be its old copy, from before it was deleted and restored.
+	link := p.LinkRegister(p.ID)
 	return !r.Excluded && (link.IsZero() || !r.Tombstone)
 }
