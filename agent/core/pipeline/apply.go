@@ -24,7 +24,7 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// maxRecent is the number of records that plan.RecheckSoon keeps.
+// maxRecent is the number of recently changed records that a system keeps for plan.RecheckSoon.
 const maxRecent = 8
 
 // apply makes the changes that a stage has planned. No other function changes the store on behalf of
@@ -35,7 +35,9 @@ func apply(r *run) error {
 		return err
 	}
 	linked := r.Shadow != nil
-	for _, a := range actions { // first, because their numbers are in their seals, and other actions may add ops too
+	// The stage's ops enter the outbox first. They are already sealed with their sequence numbers, so an op that another action
+	// adds must come after them.
+	for _, a := range actions {
 		if emit, ok := a.(plan.Emit); ok {
 			if err := r.t.AppendOp(emit.Sealed); err != nil {
 				return err
@@ -56,6 +58,8 @@ func apply(r *run) error {
 	return err
 }
 
+// applyAction makes the change that one action stands for. Package plan documents each action.
+//
 //nolint:cyclop,funlen,gocyclo // one case for each action
 func applyAction(r *run, action plan.Action) error {
 	t, system, id := r.t, r.System, r.ID
@@ -219,6 +223,8 @@ func applyAction(r *run, action plan.Action) error {
 	return nil
 }
 
+// applyTask is applyAction for an action without arguments.
+//
 //nolint:cyclop,funlen,gocyclo // one case for each task
 func applyTask(r *run, task plan.Task) error {
 	t, system, id := r.t, r.System, r.ID
@@ -301,7 +307,8 @@ func applyTask(r *run, task plan.Task) error {
 	return fmt.Errorf("agent core: unknown task %d", task)
 }
 
-// holdForBug holds a record whose stage was discarded. Failing the step instead would stop all records, again after each restart.
+// holdForBug holds a record whose stage was discarded because of a bug, and retries the record later. Failing the step instead
+// would stop all records, and would do so again after each restart.
 func holdForBug(r *run, cause error) error {
 	h := model.Hold{System: r.System, Record: r.ID, Code: model.CodeRecordBug, Message: "the record is not synced: " + cause.Error()}
 	if r.read != nil && r.read.Key != "" {
@@ -310,7 +317,8 @@ func holdForBug(r *run, cause error) error {
 		}
 	}
 	_, held, err := waits.LoadHold(r.t, r.System, h.Record, "")
-	if err == nil && !held { // a later read may not find the cause of another hold again
+	if err == nil && !held {
+		// An existing hold is not replaced, because a later read may not find its cause again.
 		err = waits.OpenHold(r.t, h)
 	}
 	return cmp.Or(err, waits.RetryLater(r.t, r.System, r.Item(), r.Attempts, time.Minute, h.Message))
@@ -347,6 +355,7 @@ func release(t *txn.Txn, planned model.Hold) error {
 	return err
 }
 
+// putOrDelete stores value in row, or deletes the row if value is nil.
 func putOrDelete[R any](t *txn.Txn, row table.Row[*R], value *R) error {
 	if value == nil {
 		return row.Delete(t.Tx)
@@ -354,6 +363,8 @@ func putOrDelete[R any](t *txn.Txn, row table.Row[*R], value *R) error {
 	return row.Put(t.Tx, value)
 }
 
+// recheckSoon puts the record first in the system's list of records to read again. It does nothing if the system's listings show
+// changes of entries.
 func recheckSoon(r *run) error {
 	if !r.Sys.Capabilities.UnlistedEntryChanges {
 		return nil
@@ -381,7 +392,8 @@ func forgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
 	if err != nil || !indexed {
 		return err
 	}
-	if _, err := refs.WakeByID(t, system, natural); err != nil { // the record that has waited for this key wakes any others
+	// Wake the shared record that has waited for this row's primary key. That record then wakes any other waiting records.
+	if _, err := refs.WakeByID(t, system, natural); err != nil {
 		return err
 	}
 	return links.ForgetUnlinked(t, system, key)

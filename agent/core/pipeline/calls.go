@@ -17,7 +17,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// ReadFailed applies [stages.ReadFailed]. id is zero if the record is not linked, and work is the item that the read has ended.
+// This file handles the calls to a system that end without a plain read of a record: a failed read, a write, and the lookup of a
+// create. Each exported function loads the facts for the function of the same name in package stages, and applies its actions.
+
+// ReadFailed runs [stages.ReadFailed]. id is the shared record, or zero if the local record is not linked. work is the state that
+// the record's item in the queue had when the read ended.
 func ReadFailed(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, work waits.WorkState) error {
 	r := runOfKey(t, e.System, id, e.Key)
 	if r.Pact == nil {
@@ -36,7 +40,8 @@ func ReadFailed(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, work waits.Wo
 	return r.err
 }
 
-// WriteEnded applies [stages.WriteEnded] for the open write in, and syncs the record that was read after it.
+// WriteEnded runs [stages.WriteEnded] for the open write in. If the driver has read the record back after the write, that read
+// then passes the stages.
 func WriteEnded(t *txn.Txn, e *event.Written, in *plan.Intent) error {
 	key := in.Key
 	if in.Kind == connectors.WriteCreate && e.Fault == nil {
@@ -58,7 +63,8 @@ func WriteEnded(t *txn.Txn, e *event.Written, in *plan.Intent) error {
 	return ingest(r, out.NewLink)
 }
 
-// loadWriteEnded loads the facts about the write in, which has ended. A write that has simply succeeded needs few.
+// loadWriteEnded loads the facts about the write in, which has ended. fault is nil if the write has succeeded. Most successful
+// writes need hardly any facts.
 func loadWriteEnded(r *run, in *plan.Intent, fault *model.Fault) *stages.CallInput {
 	p := &stages.CallInput{Planners: r.beginStage(nil)}
 	switch {
@@ -80,7 +86,7 @@ func loadWriteEnded(r *run, in *plan.Intent, fault *model.Fault) *stages.CallInp
 	return p
 }
 
-// Found applies [stages.Found] for the open create in.
+// Found runs [stages.Found] for the result of looking up the open create in.
 func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
 	r := runOfKey(t, e.System, in.Record, "")
 	if r.Pact == nil {
@@ -88,7 +94,8 @@ func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
 	}
 	r.Attempts = in.Attempts
 	p := &stages.CallInput{Planners: r.beginStage(nil)}
-	loadHolds(r, crdt.RecordID{}) // the zero ID has the last search that failed
+	// The holds of the zero ID have the last failed search for the fields that make the system refuse a create.
+	loadHolds(r, crdt.RecordID{})
 	var shared *plan.SharedFacts
 	if loadRecord(r, r.ID); e.Fault == nil {
 		shared = loadShared(r, p.Planners)
@@ -104,7 +111,8 @@ func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
 	return r.err
 }
 
-// runOfKey is newRun for a local record of which only the key is known, if even that.
+// runOfKey is newRun for a local record that was not read, so that only its key is known. key is "" if there is no local record
+// yet.
 func runOfKey(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) *run {
 	r := newRun(t, system, id)
 	r.Rec = &connectors.Record{Key: key}
@@ -129,12 +137,14 @@ func loadCall(r *run, fault *model.Fault, work waits.WorkState) plan.CallFacts {
 	return call
 }
 
-// loadRefusal loads the facts that may explain why the write in has failed, if it is a create that has.
+// loadRefusal loads the facts that may explain why the create in has failed. The result is zero for any other write, and if fault
+// is nil.
 func loadRefusal(r *run, in *plan.Intent, fault *model.Fault) (facts plan.RefusedReferences) {
 	if in.Kind != connectors.WriteCreate || fault == nil {
 		return facts
 	}
-	loadHolds(r, crdt.RecordID{}) // it has the last search that failed
+	// The holds of the zero ID have the last failed search for the fields that make the system refuse a create.
+	loadHolds(r, crdt.RecordID{})
 	r.check(links.ExplainRefusal(r.t, r.System, in, &facts))
 	r.check(refs.ExplainRefusal(r.t, r.System, in, fault.Field, &facts))
 	return facts

@@ -20,7 +20,12 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// UpdateCommandStart records since when a system's notes count as commands. Call it before each page of changes.
+// This file stores the commands that staff write in a ticket's internal notes, such as /link OPS-12. Each command becomes a task
+// in the table Commands, and package agent/driver/notes runs and answers it. Notes from before commands were turned on do not
+// count.
+
+// UpdateCommandStart stores the time since which a system's notes count as commands, or 0 if commands are turned off. Call it
+// before each page of changes.
 func UpdateCommandStart(t *txn.Txn, system string) error {
 	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil {
@@ -41,13 +46,16 @@ func UpdateCommandStart(t *txn.Txn, system string) error {
 	return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.CommandsMillis = start })
 }
 
-// firstCommandStart returns the start for a system that is new to the store: when it was connected, however long its first poll
-// takes. If it continues a removed sync or a lost store, staff have gone on writing commands.
+// firstCommandStart returns the time since which notes count as commands, for a system that is new to the store. Usually that is
+// when the system was connected, however long its first poll takes. If the system continues a removed sync or a lost store, staff
+// have gone on writing commands meanwhile. The time then lies [stages.MaxCommandAge] in the past.
 func firstCommandStart(t *txn.Txn, system string) (millis int64, err error) {
 	times, err := intents.LoadBackfillTimes(t, system)
 	if err != nil {
 		return 0, err
 	}
+	// A store that replaces a lost store does not know when the system was connected. The system's lineage has the links that
+	// removed syncs have left.
 	continues := times.ConnectedMillis == 0
 	if l := t.Config.Systems[system].Lineage; !continues && l != "" && !l.IsAlone() {
 		continues, err = l.HasLinks(t.Tx)
@@ -59,7 +67,7 @@ func firstCommandStart(t *txn.Txn, system string) (millis int64, err error) {
 	return times.ConnectedMillis - slack.Milliseconds(), err
 }
 
-// IsRecentCommand returns the result of [stages.IsRecentCommand].
+// IsRecentCommand reports whether a note from the time at may count as a command in a system; see [stages.IsRecentCommand].
 func IsRecentCommand(t *txn.Txn, system string, at time.Time, ahead time.Duration) (bool, error) {
 	if !t.Config.Systems[system].Commands {
 		return false, nil
@@ -68,15 +76,18 @@ func IsRecentCommand(t *txn.Txn, system string, at time.Time, ahead time.Duratio
 	return err == nil && stages.IsRecentCommand(t.Now, st, at, ahead), err
 }
 
-// addCommand stores the command in c, unless it is known. If several bindings read the record, the first takes it. One
-// that staff have not written is stored too, so that it still does not run when staff have made it internal.
+// addCommand stores the command in the note c, unless the command is known already. If several syncs read the ticket, the first
+// sync that sees the command takes it. position is the note's place among the ticket's notes and comments.
+//
+// A command that staff have not written is stored as skipped. It then does not run even if staff make the comment internal later.
 func addCommand(t *txn.Txn, rc *plan.Context, c *connectors.Entry, position int) error {
 	for _, system := range slices.Concat([]string{rc.System}, rc.Sys.NeighborNames()) {
 		if known, err := TaskRow(system, rc.Rec.Key, c.Key).Exists(t.Tx); err != nil || known {
 			return err
 		}
 	}
-	task := &agentv1.NoteTask{Digest: fmt.Sprintf("%016x%08x", model.Millis(c.At), position)} // the order in which they run
+	// Commands run in the order of their digests: by time, and then by position.
+	task := &agentv1.NoteTask{Digest: fmt.Sprintf("%016x%08x", model.Millis(c.At), position)}
 	if notemark.IsByStaff(c) {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeCommand, System: rc.System})
 	} else {
@@ -90,7 +101,7 @@ func TaskRow(system string, ticket connectors.Key, comment string) table.Row[*ag
 	return table.Commands.At(system, string(ticket), comment)
 }
 
-// EachPendingTask calls visit for the unanswered commands of a ticket, or of all tickets if that is "".
+// EachPendingTask calls visit for each unanswered command of a ticket. If ticket is "", it visits the commands of all tickets.
 func EachPendingTask(tx store.Tx, system string, ticket connectors.Key, visit func(ticket connectors.Key, comment string, task *agentv1.NoteTask)) error {
 	rows := table.Commands.Range(system)
 	if ticket != "" {

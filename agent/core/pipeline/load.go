@@ -23,7 +23,12 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// get returns a function that returns a loaded value, and keeps its error in a run.
+// This file loads the facts for the stages of a linked record: loadConfirm, loadCapture, loadResolve and loadWrite each return
+// one stage's input. Facts stay in the run from stage to stage, and reload refreshes the facts that actions have changed. A
+// loader returns no error. It leaves the first error in the run, and the stage is then skipped.
+
+// get lets a loader use the result of a call that can fail as an expression. get(load())(r) returns the loaded value, and leaves
+// the error in r.
 func get[T any](v T, err error) func(*run) T {
 	return func(r *run) T {
 		r.check(err)
@@ -35,7 +40,9 @@ func get[T any](v T, err error) func(*run) T {
 func loadSystem(r *run) {
 	t := r.t
 	r.NextSeq, r.SpentBytes = get(record.NextSeq(t, r.Pact.Name))(r), t.Spent()
-	if r.State != nil { // it is shared with the store, and no action changes the others
+	if r.State != nil {
+		// The facts below are loaded once. State is the object that the store caches, so it stays current, and no action changes
+		// the other facts.
 		return
 	}
 	r.State, r.Times = get(waits.LoadSystemState(t.Tx, r.System))(r), get(intents.LoadBackfillTimes(t, r.System))(r)
@@ -52,6 +59,7 @@ func loadSystem(r *run) {
 	}
 }
 
+// allowance returns the number of changes that a brake still lets pass.
 func (r *run) allowance(kind model.BrakeKind) uint64 {
 	return get(waits.BrakeRemaining(r.t, r.System, kind))(r)
 }
@@ -75,7 +83,8 @@ func clone(in *plan.Intent) *plan.Intent {
 	return &own
 }
 
-// loadRecord is loadHolds for all facts about a shared record of the system's type.
+// loadRecord loads all facts about a shared record of the system's type, unless they are loaded: its holds, its open and
+// unconfirmed writes, its registers and its shadow.
 func loadRecord(r *run, id crdt.RecordID) *plan.Record {
 	known := loadHolds(r, id)
 	if loadRegisters(r, known, r.KeyOf(id, "")) {
@@ -84,7 +93,8 @@ func loadRecord(r *run, id crdt.RecordID) *plan.Record {
 	return known
 }
 
-// loadRegisters adds the registers of key's record to known, and reports whether it lacked them.
+// loadRegisters adds the registers of key's record to known. added is false if known already had the registers for that record
+// type.
 func loadRegisters(r *run, known *plan.Record, key crdt.Key) (added bool) {
 	if slices.ContainsFunc(known.Registers, func(all plan.Registers) bool { return all.Key.Type == key.Type }) {
 		return false
@@ -93,6 +103,7 @@ func loadRegisters(r *run, known *plan.Record, key crdt.Key) (added bool) {
 	return true
 }
 
+// registersOf returns the registers of key's record. Appending to their Pending does not change the step's cache.
 func registersOf(r *run, key crdt.Key) plan.Registers {
 	all := get(r.t.Registers(key))(r)
 	all.Pending = slices.Clip(all.Pending)
@@ -113,14 +124,15 @@ func reload(r *run, id crdt.RecordID) {
 	}
 }
 
-// loadErasedAs loads what the IDs that follow from a local key depend on.
+// loadErasedAs loads the erased record whose copy last had the local key, if there is such a record. The IDs that are derived
+// from the key depend on it.
 func loadErasedAs(r *run, key connectors.Key) {
 	if erased := get(txn.ErasedRecordOf(r.t, r.System, key))(r); !erased.IsZero() {
 		plan.SetInMap(&r.ErasedAs, key, erased)
 	}
 }
 
-// loadLink loads the facts about the record r.ID that need no read, and sets its shadow, which is nil if it has no link.
+// loadLink loads the facts about the record r.ID that need no read. It sets r.Shadow, which is nil if the record has no link.
 func loadLink(r *run) {
 	if r.Shadow = loadRecord(r, r.ID).Shadow; r.Shadow == nil {
 		return
@@ -138,6 +150,7 @@ func loadLink(r *run) {
 	r.fields.Defended, r.fields.Loops = get(fields.LoadAllDefended(t, system, r.ID))(r), get(fields.LoadLoops(t, system, r.ID))(r)
 }
 
+// loadConflicts loads the record's open conflicts.
 func loadConflicts(r *run) {
 	key := r.KeyOf(r.ID, "")
 	if r.Conflicts, r.fields.Lost = nil, nil; r.Registers(key).Received.Fields(crdt.Field.IsConflict) != nil {
@@ -154,6 +167,7 @@ func loadConfirm(r *run, link stages.NewLink) *stages.ConfirmInput {
 	}
 	r.SetShadow(r.Shadow)
 	in.Leftover = get(shadow.HasLeftoverEntries(r.t.Tx, r.System, r.ID))(r)
+	// A sibling syncs the same local records as another record type of this pact, and a neighbor syncs them in another pact.
 	r.fields.HasSibling = slices.ContainsFunc(slices.Concat(r.Sys.Siblings, r.Sys.NeighborNames()), func(system string) bool {
 		sh := get(r.t.ShadowByKey(system, r.Rec.Key))(r)
 		return sh != nil && !sh.State().IsPaused()
@@ -164,12 +178,14 @@ func loadConfirm(r *run, link stages.NewLink) *stages.ConfirmInput {
 	if r.State.GetRestore() != nil && !r.Rec.Deleted {
 		in.KeyUsedBefore = get(links.WasKeyUsedBefore(r.t, r.Context))(r)
 	}
-	r.fields.Targets = nil // they may include the record itself, which has just been linked
+	// The targets of references are loaded again, because they may include the record itself, which has just been linked.
+	r.fields.Targets = nil
 	loadContent(r, in.Planners)
 	return in
 }
 
-// mayBeUpserted reports whether the system may have answered the open create with a record that existed before.
+// mayBeUpserted reports whether the system may have answered the open create with a record that existed before. Some APIs update
+// the record that has the same unique value, instead of creating a record.
 func mayBeUpserted(r *run) bool {
 	in := r.OpenWrite()
 	if !r.Shadow.Exempt || in == nil || in.Kind != connectors.WriteCreate || r.Rec.Created.IsZero() {
@@ -178,7 +194,8 @@ func mayBeUpserted(r *run) bool {
 	return r.Rec.Created.UnixMilli() < in.CalledMillis+r.ClockAhead.Milliseconds()
 }
 
-// loadContent adds the facts about what the fields and entries of a linked record refer to.
+// loadContent loads the facts about a linked record's entries, the targets of its references, and the inputs of its derived
+// fields.
 func loadContent(r *run, p *stages.Planners) {
 	loadEntries(r)
 	r.check(refs.LoadTargets(r.t, p.Fields, r.read))
@@ -187,7 +204,7 @@ func loadContent(r *run, p *stages.Planners) {
 	}
 }
 
-// loadInputs loads what the expressions of derived fields read of a shared record.
+// loadInputs loads the values of the shared record id that the expressions of derived fields read.
 func loadInputs(r *run, id crdt.RecordID) {
 	if len(r.Sys.Derived) == 0 {
 		return
@@ -214,6 +231,7 @@ func loadCapture(r *run, confirmed *stages.Confirmed, existing bool) *stages.Cap
 	return in
 }
 
+// loadLocalDeletion loads the facts about a linked record that was deleted in its system.
 func loadLocalDeletion(r *run) (d plan.LocalDeletion) {
 	d.Replacement = get(refs.FindReplacement(r.t, r.System, r.Pact, r.ID))(r)
 	d.Sends = get(record.SendsDelete(r.t, r.Context))(r)
@@ -223,7 +241,8 @@ func loadLocalDeletion(r *run) (d plan.LocalDeletion) {
 	return d
 }
 
-// loadNewTarget returns the result of [links.NewTarget] for a row whose holds have the given ID.
+// loadNewTarget returns the target of a new foreign key that the row must wait for, or nil; see [links.NewTarget]. id is the ID
+// under which the row has its holds. existing is true if the row is older than the sync.
 func loadNewTarget(r *run, id crdt.RecordID, existing bool) *plan.Dependency {
 	if len(r.Sys.KeyTargets) == 0 || r.DryRun { // a dry run has only this record
 		return nil
@@ -250,6 +269,7 @@ func loadResolve(r *run, confirmed *stages.Confirmed, captured *stages.Captured)
 	return in
 }
 
+// loadReferrers looks for a synced record that refers to the record, and so delays its delete.
 func loadReferrers(r *run) plan.Referrers {
 	first, unchecked, err := refs.FindReferrer(r.t, r.Context)
 	r.check(err)
@@ -266,6 +286,8 @@ func loadWrite(r *run, confirmed *stages.Confirmed, captured *stages.Captured, w
 	return in
 }
 
+// loadCounterparts loads the record's shadows in the agent's other systems. It does nothing for a row, or in a sync with a
+// partner.
 func loadCounterparts(r *run) {
 	if r.Sys.Capabilities.Table || len(r.Pact.Members) > 1 {
 		return
@@ -278,7 +300,8 @@ func loadCounterparts(r *run) {
 	}
 }
 
-// loadByKey loads the record that key is linked to. The results are zero if there is none.
+// loadByKey loads the shared record that a local key is linked to, and returns its ID and its shadow. Both are zero if the key
+// has no link.
 func loadByKey(r *run, key connectors.Key) (id crdt.RecordID, sh *shadow.Record) {
 	id, linked, err := r.t.RecordByKey(r.System, key)
 	if r.check(err); linked {

@@ -19,12 +19,20 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// loadEntries loads the facts about the entries of the record with r.Shadow. A further call adds those that a stage has brought into play.
+// This file loads the facts about a record's entries: its comments, worklogs and files. Each entry syncs as a small shared
+// record, which is called a child. A rule may only ask about a child that is loaded, so loadEntries loads every child that a rule
+// could need, including the IDs that new local entries would get.
+
+// loadEntries loads the facts about the entries of the record with r.Shadow. A further call in the same run adds only the entries
+// that a stage has brought into play since.
 func loadEntries(r *run) {
 	known := r.Record(r.ID)
 	isEntryWrite := func(in *plan.Intent) bool { return in != nil && in.IsEntryWrite() }
-	if !r.Pact.HasType(pact.FieldType.IsCollection) && r.Sys.OnDelete.Comment == "" &&
-		!isEntryWrite(known.Write) && !isEntryWrite(r.Suspended) && !slices.ContainsFunc(known.Unconfirmed, isEntryWrite) { // a collection may have been removed
+	// The write of an entry may remain after its collection was removed from the pact.
+	hasEntryWrite := func() bool {
+		return isEntryWrite(known.Write) || isEntryWrite(r.Suspended) || slices.ContainsFunc(known.Unconfirmed, isEntryWrite)
+	}
+	if !r.Pact.HasType(pact.FieldType.IsCollection) && r.Sys.OnDelete.Comment == "" && !hasEntryWrite() {
 		return
 	}
 	if r.entries.Children == nil || r.entriesKey != r.Shadow.Key {
@@ -74,7 +82,8 @@ func loadWrittenEntries(r *run, in *plan.Intent) {
 	}
 }
 
-// loadEntryLinks begins the facts about the entries of the record with r.Shadow.
+// loadEntryLinks resets the facts about the entries of the record with r.Shadow, and loads the links of those entries. It also
+// loads the record's link in an earlier sync, and the tickets that users have merged into it.
 func loadEntryLinks(r *run) {
 	r.entriesKey = r.Shadow.Key
 	r.entries = plan.EntryFacts{Links: get(shadow.LoadEntries(r.t.Tx, r.System, r.ID))(r), Children: map[crdt.RecordID][]crdt.RecordID{}}
@@ -87,7 +96,9 @@ func loadEntryLinks(r *run) {
 	}
 }
 
-// loadChildren loads the shared entries of the record, and those that its local ones are linked to.
+// loadChildren loads the record's shared entries, and the children that its local entries are linked to. The shared entries
+// include the entries of tickets that were merged into the record. For a follower, which is a ticket that receives the status and
+// the comments of another record, they include that record's entries.
 func loadChildren(r *run) {
 	for _, parent := range slices.Compact(append([]crdt.RecordID{r.Shadow.Shared(), r.ID}, r.entries.Merged...)) {
 		loadRecord(r, parent)
@@ -108,7 +119,8 @@ func loadChildren(r *run) {
 	}
 }
 
-// loadEntry loads the facts about a child record, under the ID by which the record knows it.
+// loadEntry loads the facts about a child. child is the ID by which the linked record knows the entry. For a follower, that ID is
+// an alias, and the registers are loaded under the shared entry's own ID.
 func loadEntry(r *run, child crdt.RecordID) {
 	if r.loadedEntries[child] {
 		return
@@ -127,7 +139,8 @@ func loadEntry(r *run, child crdt.RecordID) {
 	}
 }
 
-// loadLocalEntry loads the child records that a local entry may be, if it is not linked to one.
+// loadLocalEntry loads the children that the local entry c may turn out to be: the child that its correlation key names, and the
+// children whose IDs follow from its key. An entry with an intact link needs none of these.
 func loadLocalEntry(r *run, collection connectors.Collection, c *connectors.Entry) {
 	link, linked := r.entries.Links.At(collection, c.Key)
 	if linked && !link.Gone && link.MissingMillis == 0 && r.Shadow.Key == r.Rec.Key {
@@ -135,7 +148,8 @@ func loadLocalEntry(r *run, collection connectors.Collection, c *connectors.Entr
 	}
 	if c.MergedFrom != "" {
 		loadCarrier(r, collection, c)
-		loadEntry(r, r.EntryID(r.Shadow.Key, collection, c.Key)) // it has the holds of a transfer
+		// The holds of a file's transfer are stored under this ID.
+		loadEntry(r, r.EntryID(r.Shadow.Key, collection, c.Key))
 	}
 	if named, ok := r.CorrelatedID(r.Pact, c.Correlation); ok {
 		loadEntry(r, named)
@@ -148,7 +162,8 @@ func loadLocalEntry(r *run, collection connectors.Collection, c *connectors.Entr
 	}
 }
 
-// loadCarrier loads the record from which a merge has moved the entry c.
+// loadCarrier loads the carrier of the entry c, which is the ticket that had the entry until a user merged that ticket into this
+// record.
 func loadCarrier(r *run, collection connectors.Collection, c *connectors.Entry) {
 	loadErasedAs(r, c.MergedFrom)
 	id, sh := loadByKey(r, c.MergedFrom)
@@ -183,7 +198,7 @@ func loadFiles(r *run) {
 	}
 }
 
-// loadDownload loads the progress of fetching the content of a child record, if that is an attachment.
+// loadDownload loads the progress of downloading a child's content. It does nothing unless the child is an attachment.
 func loadDownload(r *run, child crdt.RecordID) {
 	rule := entries.RuleOf(r.Sys.Binding, connectors.Attachments)
 	if !r.DesiredID(r.ChildKey(rule.Field(), child, pact.FieldEntry)).IsZero() {
@@ -192,6 +207,7 @@ func loadDownload(r *run, child crdt.RecordID) {
 	}
 }
 
+// loadTransfer loads the number of failed attempts of a file's read or download, if that transfer is queued.
 func loadTransfer(r *run, it model.Item) {
 	state, queued, err := waits.LoadWork(r.t, table.TransferQueue(r.System), it)
 	if r.check(err); queued {

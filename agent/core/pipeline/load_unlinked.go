@@ -19,6 +19,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file loads the facts about records without a link. loadIdentify does so for a local record, such as a new ticket.
+// loadShared does so for a shared record that has no copy in this system yet. [plan.LocalFacts] and [plan.SharedFacts] explain
+// each fact.
+
 // loadIdentify loads the input of the Identify stage, for a local record that has no link.
 func loadIdentify(r *run) *stages.IdentifyInput {
 	in := &stages.IdentifyInput{Planners: r.beginStage(nil)}
@@ -57,7 +61,8 @@ func loadIdentify(r *run) *stages.IdentifyInput {
 	return in
 }
 
-// loadSelection loads what operators, backfills and other records have asked for a local record.
+// loadSelection loads whether an operator has excluded a local record, and whether an operator, a backfill or a referring record
+// has asked to share it.
 func loadSelection(r *run, local *plan.LocalFacts) {
 	t, key := r.t, r.Rec.Key
 	loadErasedAs(r, key)
@@ -66,7 +71,7 @@ func loadSelection(r *run, local *plan.LocalFacts) {
 	local.Awaited = r.Sys.PredatesBackfill(r.Rec) && get(refs.IsAwaited(t, r.System, key))(r)
 }
 
-// loadCopy returns the copy of an erased record that has the local key, or nil, and loads its holds.
+// loadCopy returns the copy of an erased record that has the local key, or nil. It also loads the copy's holds.
 func loadCopy(r *run) *plan.ErasedCopy {
 	c := get(erasure.LoadCopy(r.t, r.System, r.Rec.Key))(r)
 	if c != nil {
@@ -83,7 +88,9 @@ func loadOwnership(r *run) plan.Ownership {
 	}
 }
 
-// loadCreates loads the agent's creates that may have made a local record.
+// loadCreates loads the agent's creates that may have made a local record. In a system with correlation keys, the record's
+// correlation key names the only shared record to check. In any other system, every create may have made a record of the agent's
+// account.
 func loadCreates(r *run, local *plan.LocalFacts) {
 	t, own := r.t, &local.OwnCreates
 	switch named, ok := r.CorrelatedID(r.Pact, r.Rec.Correlation); {
@@ -110,12 +117,13 @@ func loadCreates(r *run, local *plan.LocalFacts) {
 	if local.Duplicate != nil {
 		loadRecord(r, local.Duplicate.Create.Record)
 	}
-	if local.Duplicate != nil || len(own.Late) > 0 { // the delete of a duplicate is a write of its own
+	if local.Duplicate != nil || len(own.Late) > 0 {
+		// The delete of a duplicate is a write of its own, which is stored under the ID that follows from the local key.
 		loadRecord(r, r.LocalID())
 	}
 }
 
-// creates returns those of some writes that are creates.
+// creates returns the creates among writes, which may include nil.
 func creates(writes ...*plan.Intent) (all []*plan.Intent) {
 	for _, in := range writes {
 		if in != nil && in.Kind == connectors.WriteCreate {
@@ -125,7 +133,8 @@ func creates(writes ...*plan.Intent) (all []*plan.Intent) {
 	return all
 }
 
-// loadMatches loads the shared records that a local one may be, and sets r.ID.
+// loadMatches loads the shared records that a local record may turn out to be, for example by its natural key. It sets r.ID to
+// the ID under which the record would be linked or shared.
 func loadMatches(r *run, in *stages.IdentifyInput) {
 	t, rc, local := r.t, r.Context, &in.Local
 	var err error
@@ -145,7 +154,8 @@ func loadMatches(r *run, in *stages.IdentifyInput) {
 	r.check(err)
 	switch old := loadRecord(r, r.ID).Shadow; {
 	case !local.KeyMatch:
-	case old != nil: // the record may inherit that link
+	case old != nil:
+		// The shared record is linked to another local record. This record may inherit that link, and then needs its entries.
 		r.Shadow = old
 		loadErasedAs(r, old.Key)
 		loadEntries(r)
@@ -158,7 +168,8 @@ func loadMatches(r *run, in *stages.IdentifyInput) {
 	}
 }
 
-// loadBlocked loads the shared records that a local one would keep from being created.
+// loadBlocked loads the shared records that cannot be created because the local record has their natural key. If there are any,
+// it also loads the record's claim in each sibling, which is a system that binds the same table to another record type.
 func loadBlocked(r *run, local *plan.LocalFacts) {
 	t := r.t
 	if local.Blocked = get(links.BlockedByKey(t, r.Context))(r); len(local.Blocked) == 0 {
@@ -180,7 +191,8 @@ func loadBlocked(r *run, local *plan.LocalFacts) {
 	}
 }
 
-// loadEarlierLink is loadRecord for a shared record without a shadow, and sets its KeyTaken.
+// loadEarlierLink is loadRecord for a shared record without a shadow. If the record's link register names a local key, it also
+// sets KeyTaken, which says whether that key is linked to another shared record now.
 func loadEarlierLink(r *run, id crdt.RecordID) {
 	known := loadRecord(r, id)
 	if register := r.LinkRegister(id); !register.IsZero() {
@@ -200,7 +212,8 @@ func loadShared(r *run, p *stages.Planners) *plan.SharedFacts {
 	}
 	loadEarlierLink(r, r.ID)
 	if known.Write != nil {
-		loadHolds(r, crdt.RecordID{}) // it has the last search that failed
+		// The holds of the zero ID have the last failed search for the fields that make the system refuse a create.
+		loadHolds(r, crdt.RecordID{})
 	}
 	if !r.Sys.Capabilities.Correlation {
 		shared.Creates = creates(get(intents.List(t.Tx, r.System))(r)...)

@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// Counts counts the records that a job has read. Each is in exactly one category.
+// Counts counts the records that a job, such as a backfill, has read. Each record is in exactly one category.
 type Counts struct {
 	Shared    uint64 // newly shared
 	Linked    uint64 // linked to a record that the pact had
@@ -55,8 +55,11 @@ func (c *Counts) AddOutcome(outcome IngestOutcome) {
 
 // IngestOutcome summarizes what IngestRecord did with one record.
 type IngestOutcome struct {
+	// linkedBefore and linked say whether the record had a link before and after the read. shared is true if the read has added
+	// the record to the pact, changed if it has emitted an edit or started a write, and held if it has opened a hold.
 	linkedBefore, linked, shared, changed, held bool
-	Writes                                      intents.WriteCount // set if shared
+	// Writes counts the writes that the record causes in another system. It is set only for a newly shared record.
+	Writes intents.WriteCount
 }
 
 // IngestAndReport calls IngestRecord and returns its outcome.

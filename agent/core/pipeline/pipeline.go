@@ -1,8 +1,9 @@
-// Package pipeline takes a record through the stages. It is the only way from the store to the rules and back: load.go and its
-// siblings load the facts before a stage, and apply.go applies the actions that the stage returns. Start reading at syncRecord.
+// Package pipeline takes a record through the stages. It is the only way from the store to the rules and back. The files load*.go
+// load the facts before a stage, and apply.go applies the actions that the stage has planned. Start reading at syncRecord.
 //
-// The package owns the tables FileSums, FetchedFiles and Commands. A command's row stays when its task is done, so that deleting the
-// answer does not run it again; package agent/driver/notes runs the tasks.
+// The package owns the tables FileSums, FetchedFiles and Commands. A command is a note such as /link that staff have written in a
+// ticket. This package stores commands, and package agent/driver/notes runs and answers them. A command's row stays afterward, so
+// that the command does not run again if somebody deletes the answer.
 //
 // Within agent, it may import store/..., effect, entries, erasure, event, fields, intents, lifecycle, links, model, notemark, plan, record,
 // refs, stages, txn and waits.
@@ -27,8 +28,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// syncRecord takes one read through the five stages. link is the link that a create has just made, if any. A stage that leaves the
-// record without a link is the last.
+// syncRecord takes one read through the five stages. link describes the link that a create has just made, and is otherwise zero.
+// syncRecord stops after any stage that leaves the record without a link.
 func syncRecord(r *run, link stages.NewLink) {
 	if r.Shadow == nil {
 		if link = runStage(r, identify, loadIdentify(r)); !r.isLinked() {
@@ -57,13 +58,16 @@ type run struct {
 
 	fields  plan.FieldFacts
 	entries plan.EntryFacts
-	// linkedKey and entriesKey are the local keys for which the facts of a linked record and of its entries were loaded.
+	// linkedKey and entriesKey are the local keys for which loadLink and loadEntryLinks have loaded their facts. The facts are
+	// loaded again if the link gets another key.
 	linkedKey, entriesKey connectors.Key
-	loadedEntries         map[crdt.RecordID]bool
-	stale                 []crdt.RecordID // the records whose facts the last stage has changed
+	loadedEntries         map[crdt.RecordID]bool // the entries whose facts are loaded
+	stale                 []crdt.RecordID        // the records whose facts the last stage has changed
 
-	held bool  // a stage had a bug, and its record is held
-	err  error // the first error; no stage runs after it
+	// held is true if a stage has asked for a fact that was not loaded. Its actions were discarded, and the record is held.
+	held bool
+	// err is the first error. No stage runs after it.
+	err error
 }
 
 // newRun begins the run of the record id in a system.
@@ -79,7 +83,7 @@ func runIn(t *txn.Txn, rc *plan.Context, id crdt.RecordID) *run {
 	return r
 }
 
-// check keeps the first error.
+// check stores err as the run's error, unless the run has an error already.
 func (r *run) check(err error) {
 	if r.err == nil {
 		r.err = err
@@ -110,7 +114,8 @@ func runStage[In, Out any](r *run, stage func(In) Out, in In) (out Out) {
 	return out
 }
 
-// runRule is runStage for a rule that has no result.
+// runRule is runStage for a rule that has no result. If the rule has asked for a fact that was not loaded, runRule holds the
+// record instead of applying the actions.
 func runRule[In any](r *run, rule func(In), in In) {
 	if r.err != nil {
 		return
@@ -121,12 +126,13 @@ func runRule[In any](r *run, rule func(In), in In) {
 	}
 }
 
-// identify is [stages.Identify], and leaves a shadow in the planner only if the record is linked then.
+// identify calls [stages.Identify]. Afterward, the planner has a shadow if and only if the record is linked.
 func identify(p *stages.IdentifyInput) stages.NewLink {
 	link := stages.Identify(p)
 	if !link.Linked {
 		p.Shadow = nil
-	} else if p.Shadow == nil { // an action makes the link
+	} else if p.Shadow == nil {
+		// An action such as LinkCreated makes the link. This placeholder tells apply to load the real shadow.
 		p.Shadow = &shadow.Record{ID: p.ID}
 	}
 	return link
@@ -139,6 +145,9 @@ func NewContext(t *txn.Txn, system string, rec *connectors.Record, read plan.Rea
 	return rc
 }
 
+// setRead puts a read into rc, in the form in which the rules expect it. It moves the agent's notes and the staff's commands out
+// of the comments, and adapts the binding to the record. It also loads what other syncs have written to the record, and whether a
+// shared parent brings the record into scope.
 func setRead(t *txn.Txn, rc *plan.Context, rec *connectors.Record, read plan.ReadInfo) {
 	rec = plan.SeparateNotes(notemark.ReleaseMarked(rec, rc.Sys.CommentMark), rc.Sys.Addressees)
 	rc.Sys.Binding = model.ForRecord(rc.Sys.Binding, rec)
@@ -157,8 +166,8 @@ func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read plan.R
 	return ingest(r, stages.NewLink{})
 }
 
-// ingest syncs the read in the context of r, with fresh facts. If the record is linked to r.ID, that saves the lookup of the link.
-// link is as for syncRecord.
+// ingest syncs the read in the context of r. It begins a new run, so that the facts about the record are fresh. r.ID may be zero.
+// If it is the ID that the record is linked to, ingest saves the lookup by local key. link is as for syncRecord.
 func ingest(r *run, link stages.NewLink) (err error) {
 	t, rc, id := r.t, r.Context, r.ID
 	if rc.Shadow = nil; !id.IsZero() {
@@ -185,7 +194,8 @@ func ingest(r *run, link stages.NewLink) (err error) {
 	return refs.FollowParents(t, rc.System, rc.Rec)
 }
 
-// WriteFromShadow returns the result of [stages.WriteFromShadow] for the record id, if that is linked to key.
+// WriteFromShadow tries to update the shared record id's local record without reading it; see [stages.WriteFromShadow]. started
+// is false if the record needs a read first, or is not linked to key.
 func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) (started bool, err error) {
 	err = Run(t, system, id, func(p *plan.FieldPlanner) {
 		started = p.Shadow != nil && p.Shadow.Key == key && stages.WriteFromShadow(p)
@@ -193,8 +203,8 @@ func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors
 	return started, err
 }
 
-// Run applies the actions of a rule for a shared record that was not read. The rule has the facts about the record and its link, if any.
-// It does not run if the system has no active pact.
+// Run calls a rule for the shared record id without a read, and applies the rule's actions. The rule gets the facts about the
+// record, and about its link if it has a link. The rule is not called if the system has no active pact.
 func Run(t *txn.Txn, system string, id crdt.RecordID, rule func(*plan.FieldPlanner)) error {
 	r := newRun(t, system, id)
 	if r.Pact == nil {
@@ -219,6 +229,7 @@ func RunForEntry(t *txn.Txn, system string, id, child crdt.RecordID, rule func(*
 	}, rule)
 }
 
+// runEntryRule calls load to load the facts about entries, and then runs the rule.
 func runEntryRule(r *run, load func(*run), rule func(*entries.Planner)) error {
 	if r.Pact == nil {
 		return nil
@@ -249,8 +260,8 @@ func InspectLinked(t *txn.Txn, rc plan.Context, rule func(*stages.Planners)) err
 	return inspect(r, rule, loadConfirm(r, stages.NewLink{}).Planners)
 }
 
-// InspectUnlinked is like InspectLinked for a record without a link. Of its local facts, the rule gets only the requests to share or
-// exclude it.
+// InspectUnlinked is like InspectLinked for a record without a link. Of [plan.LocalFacts], the rule gets only Excluded, Selected
+// and Awaited.
 func InspectUnlinked(t *txn.Txn, rc plan.Context, rule func(*stages.IdentifyInput)) error {
 	r := runIn(t, &rc, crdt.RecordID{})
 	in := &stages.IdentifyInput{Planners: r.beginStage(nil)}

@@ -13,20 +13,26 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// NeedsNoRead reports whether the summary of a listed record shows that a read would change nothing: the
-// record does not match the binding, awaits a request, or was last changed before notBefore, and the agent has
-// no other business with it. The result is false whenever that is in doubt. It never admits a record; only
-// plan.Admit does, after a read.
+// A listing may name thousands of tickets of which a sync shares only a few. This file saves the reads of the other tickets, by
+// judging the summary that the listing has of each ticket.
+
+// NeedsNoRead reports whether the summary of a listed record shows that a read would change nothing. Two things must hold. First,
+// the record is not to be shared: it does not match the binding, is shared only on request, or was last changed before notBefore.
+// Second, the agent has no other business with the record, such as a link or a hold.
+//
+// The result is false in case of doubt. NeedsNoRead never admits a record. Only plan.Admit does, after a read.
 func NeedsNoRead(t *txn.Txn, system string, item connectors.Item, notBefore time.Time) (bool, error) {
 	sys, s := t.Config.Systems[system], item.Summary
 	if s == nil || item.Deleted != nil {
 		return false, nil
 	}
-	if p := t.PactOf(system); p == nil || len(p.Key) > 0 { // every record is indexed by its natural key
+	if p := t.PactOf(system); p == nil || len(p.Key) > 0 {
+		// With a natural key every record must be read, so that it can be indexed by that key.
 		return false, nil
 	}
 	old := !s.Updated.IsZero() && s.Updated.Before(notBefore)
-	if !old && !sys.Manual && (sys.Excludes == nil || !sys.Excludes(s.Fields)) {
+	isExcluded := func() bool { return sys.Excludes != nil && sys.Excludes(s.Fields) }
+	if !old && !sys.Manual && !isExcluded() {
 		return false, nil
 	}
 	if own, err := mayBeOwnCopy(t, system, s); err != nil || own {
@@ -39,14 +45,14 @@ func NeedsNoRead(t *txn.Txn, system string, item connectors.Item, notBefore time
 	return !known && err == nil, err
 }
 
-// mayBeOwnCopy reports whether the agent may have created a record without learning its key. Such a record
-// is synced even if it does not match.
+// mayBeOwnCopy reports whether the agent may have created a record without learning its key. Such a record is synced even if it
+// does not match the binding.
 func mayBeOwnCopy(t *txn.Txn, system string, s *connectors.Summary) (bool, error) {
 	if s.Foreign {
 		return false, nil
 	}
-	// The account may be a person's, whose tickets from before the first connection are not copies. Only the
-	// hub shows whether that connection was the first.
+	// The agent's account may be a person's account. That person's tickets from before the system was first connected are not
+	// copies. The agent can trust its time of connection only once it has the feed, because the store may replace a lost store.
 	feed, err := localfeed.GetFeed(t.Tx, t.PactOf(system).Name)
 	if err != nil {
 		return false, err
@@ -62,7 +68,8 @@ func mayBeOwnCopy(t *txn.Txn, system string, s *connectors.Summary) (bool, error
 
 // isKnownKey reports whether the store has anything about a local record that a read may have to update.
 func isKnownKey(t *txn.Txn, system string, key connectors.Key) (bool, error) {
-	for _, name := range append([]string{system}, t.Config.Systems[system].Peers...) { // it may have moved from a peer
+	for _, name := range append([]string{system}, t.Config.Systems[system].Peers...) {
+		// A peer is another project of the same binding, from which the record may have moved.
 		if _, linked, err := t.RecordByKey(name, key); err != nil || linked {
 			return linked, err
 		}
@@ -85,11 +92,12 @@ func isKnownKey(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	return refs.IsAwaited(t, system, key)
 }
 
-// SelectForBackfill marks an old unlinked record as selected by a backfill. The mark outlasts the
-// job, because a brake may hold the record for longer.
+// SelectForBackfill marks an old unlinked record as selected by a backfill, so that it is shared despite its age. The mark
+// outlasts the job, because a brake may hold the record for longer. A record that is shared only on request gets no mark.
 func SelectForBackfill(t *txn.Txn, system string, rec *connectors.Record) error {
 	sys := t.Config.Systems[system]
-	if _, linked, err := t.RecordByKey(system, rec.Key); err != nil || linked || !sys.PredatesBackfill(rec) || sys.Manual || rec.IsTrial() {
+	needsMark := func() bool { return sys.PredatesBackfill(rec) && !sys.Manual && !rec.IsTrial() }
+	if _, linked, err := t.RecordByKey(system, rec.Key); err != nil || linked || !needsMark() {
 		return err
 	}
 	return shadow.Select(t.Tx, system, rec.Key)
