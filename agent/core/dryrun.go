@@ -21,8 +21,11 @@ type DryRunResult struct {
 	Writes []connectors.Write // the writes that would be made to the system
 }
 
-// DryRunCommand evaluates a command that produces an [effect.CommandResult], without writing to tx.
-// rec is the affected local record, or nil. ahead is how far the system's clock is ahead.
+// DryRunCommand finds out what an operator's command would do, without writing to tx. ev must be a command that produces an
+// [effect.CommandResult].
+//
+// rec is the affected local record in system, or nil. If the command succeeds, rec passes the stages, so that the result has the
+// ops and writes that would follow. ahead is how far the system's clock is ahead of the agent's.
 func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string, rec *connectors.Record, ahead time.Duration) (out DryRunResult, err error) {
 	t, err := txn.NewDryRun(tx, cfg, ev.Now())
 	if err != nil {

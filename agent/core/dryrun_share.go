@@ -14,7 +14,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// dryRunTime is how far the clock of DryRunShare advances. It covers the wait of a new file for its comment.
+// This file shows what sharing one record would do, before a sync has started. It runs the real core, and plays the parts of the
+// driver and the hub.
+
+// dryRunTime is how far the clock of DryRunShare advances at most. It covers the time for which a new file waits for its comment.
 const dryRunTime = model.FileWait + time.Minute
 
 // DryRunSystems stands in for the systems in [DryRunShare].
@@ -25,9 +28,11 @@ type DryRunSystems interface {
 	Write(w *effect.Write) (connectors.Receipt, *connectors.Record)
 }
 
-// DryRunShare starts a new agent on the empty store tx, shares one record, and steps until nothing is left to do. It plays
-// a hub that accepts every op, and returns those ops. The systems seem to have only the records that are asked for, and no
-// file is downloaded. A read that fails ends the run, unless its record was not found.
+// DryRunShare starts a new agent on the empty store tx, shares the record that req names, and steps until nothing is left to do.
+// It plays a hub that accepts every op, and returns those ops.
+//
+// Every listing is empty, so the agent sees only the records that it asks for. No file is downloaded. A failed read ends the run
+// with its error, unless the record was merely not found.
 func DryRunShare(tx store.Tx, cfg *model.Config, systems DryRunSystems, req event.SyncRequested) ([]crdt.Op, error) {
 	now, wake := req.NowMillis, int64(math.MaxInt64)
 	events := []event.Event{event.Opened{NowMillis: now}, event.Handshake{NowMillis: now, Pact: cfg.PactOf(req.System).Name, Epoch: 1}}
@@ -55,6 +60,7 @@ func DryRunShare(tx store.Tx, cfg *model.Config, systems DryRunSystems, req even
 			}
 			events = append(events, answers...)
 		}
+		// If this was the last event, the clock jumps to the next time at which the core has asked to be woken.
 		if len(events) == 1 && wake <= req.NowMillis+dryRunTime.Milliseconds() {
 			events, now, wake = append(events, event.Woken{NowMillis: wake}), wake, math.MaxInt64
 		}
@@ -96,7 +102,8 @@ type dryRunHub struct {
 	next uint64 // the position in the outbox that follows ops
 }
 
-// accept returns the acknowledgment of the outbox's new ops, and their batch of the feed.
+// accept accepts the outbox's new ops. It returns the events that a hub would cause: their acknowledgment, and a batch of the
+// feed that has them.
 func (h *dryRunHub) accept(name crdt.Pact, now int64) ([]event.Event, error) {
 	entries, err := outbox.Unacked(h.tx, name, h.next, math.MaxInt)
 	if len(entries) == 0 {

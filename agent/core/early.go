@@ -16,10 +16,16 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// Usually a write starts only after its step has committed, so that its intent survives a crash. An early write starts before
+// that commit, while the driver is still storing the step. This is allowed only for a table with a log, and only for changes from
+// the feed, which the hub can send again. The driver first commits one small row that lists the intents (NoteEarlyWrites). After
+// a crash, recoverEarlyWrites restores the intents from that row.
+
 // Buffer returns a transaction on top of tx, in which several steps share their decoded rows. Flush writes them to tx.
 func Buffer(tx store.Tx) *table.Buffer { return table.BufferOf(tx) }
 
-// MayCauseEarlyWrites reports whether ev is a part of the feed that may cause writes for which MayStartEarly is true.
+// MayCauseEarlyWrites reports whether ev may cause writes for which MayStartEarly is true. That is so for a batch of the feed
+// that has ops of other agents, in a pact in which this agent syncs a table with a log.
 func MayCauseEarlyWrites(cfg *model.Config, ev event.Event) bool {
 	e, ok := ev.(event.FeedBatch)
 	isForeign := func(r crdt.Register) bool { return r.Op.Author.Site != cfg.Site || r.Op.Author.Agent != cfg.Agent }
@@ -34,17 +40,19 @@ func MayCauseEarlyWrites(cfg *model.Config, ev event.Event) bool {
 	return false
 }
 
-// MayStartEarly reports whether a write may start before its step is committed, once it has been passed to NoteEarlyWrites. All
-// steps of the transaction so far must be parts of the feed, which the hub can send again.
+// MayStartEarly reports whether a write may start before its step is committed. The caller must pass the write to NoteEarlyWrites
+// first. All steps of the transaction so far must have handled batches of the feed, which the hub can send again.
 func MayStartEarly(cfg *model.Config, w effect.Write) bool {
 	kind := w.Write.Kind
 	return cfg.Systems[w.System].Capabilities.Log && (kind == connectors.WriteCreate || kind == connectors.WriteUpdate) &&
 		len(w.Large)+len(w.Replaced)+len(w.Write.Deltas) == 0
 }
 
-// NoteEarlyWrites commits one row that lists effects of type [effect.Write], and returns its key. The caller must delete that in the transaction that
-// commits their steps. Otherwise the next Opened treats the writes as in doubt. rows is the transaction of those steps, on top
-// of tx.
+// NoteEarlyWrites commits one row that lists the intents of writes, and returns the row's key. Each element of writes must be an
+// [effect.Write]. rows is the uncommitted transaction of their steps, on top of tx.
+//
+// The caller must delete the row in the transaction that commits those steps. Otherwise the next Opened treats the writes as in
+// doubt.
 func NoteEarlyWrites(tx store.EarlyTx, rows store.Tx, writes []effect.Effect) (table.Key, error) {
 	row := make([]intents.EarlyWrite, 0, len(writes))
 	t := txn.New(rows, nil, 0)
@@ -66,8 +74,9 @@ func NoteEarlyWrites(tx store.EarlyTx, rows store.Tx, writes []effect.Effect) (t
 	return key, tx.CommitRow(key, value)
 }
 
-// recoverEarlyWrites stores the intents of the writes whose steps were lost in a crash. Their results can be judged only with
-// the registers that they have written, so no record is read until the feed has delivered those again.
+// recoverEarlyWrites stores the intents of the early writes whose steps were lost in a crash. The registers that those writes
+// carried were lost too, and the agent needs them to judge the results. So it marks the feed as not caught up, and reads no
+// record until the hub has delivered the registers again.
 func recoverEarlyWrites(t *txn.Txn) error {
 	return intents.EarlyWrites.Range().Scan(t.Tx, func(key table.Key, row []intents.EarlyWrite) error {
 		for _, w := range row {

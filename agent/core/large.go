@@ -14,7 +14,7 @@ import (
 // LargeValue is the current version of a register whose content is too large for an op.
 type LargeValue struct {
 	Value value.Value // of value.KindLarge
-	// Copies are the local records that may have the content.
+	// Copies lists the linked local records from which the agent may be able to read the content.
 	Copies []LocalRecord
 }
 
@@ -24,9 +24,12 @@ type LocalRecord struct {
 	Key    connectors.Key
 }
 
-// LocateLargeValue returns what to serve when site requests the content of a register. ok is false if its
-// value is not large, or if site may not have the content from this agent. A partner chooses the hash in its
-// own ops, so such a version is served only for a field and a record that this agent would send anyway.
+// LocateLargeValue handles a request of site for the content of a large value, such as a very long text. The op of such a value
+// has only a hash of the content. ok is false if the register's value is not large, or if this agent must not give the content to
+// site.
+//
+// A version that this site has written is served to every member of the pact. A partner's version is served only if this agent
+// would send that field of that record anyway, because a partner can put any hash into its own ops.
 func LocateLargeValue(tx store.Tx, cfg *model.Config, key crdt.Key, site crdt.Site) (large LargeValue, ok bool, err error) {
 	t := txn.New(tx, cfg, 0)
 	p := cfg.View(key.Pact, key.Type)

@@ -12,6 +12,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 )
 
+// When the feed changes a shared record, the step offers that record to each system that must create or update it. This file
+// handles those offers at the end of the step. If a system is idle, the write starts at once, and needs no row in the work queue.
+// Otherwise the record is queued.
+
 // handleOffers starts the writes for the records that the feed has changed in this step, and queues the
 // records that must wait or be read.
 func handleOffers(t *txn.Txn) error {
@@ -19,7 +23,8 @@ func handleOffers(t *txn.Txn) error {
 	if len(offers) == 0 {
 		return nil
 	}
-	// Starting a record may look for others in the queue, so those that are certain to wait go first.
+	// Starting a write may look for other records in the queue, such as the target of a reference. So the first loop queues the
+	// records that are certain to wait, and the writes start only afterward.
 	var updates, creates []txn.Offer
 	seen, idle := make(map[txn.Offer]bool, len(offers)), map[string]bool{}
 	for _, o := range offers {
@@ -36,7 +41,8 @@ func handleOffers(t *txn.Txn) error {
 		switch sys := t.Config.Systems[o.System]; {
 		case idle[o.System] && o.Key != "" && stages.CanWriteFromShadow(&sys.Capabilities):
 			updates = append(updates, o)
-		case idle[o.System] && o.Key == "" && sys.Capabilities.Correlation: // otherwise creates take turns
+		// A system without correlation keys gets one create at a time, so its creates go through the queue.
+		case idle[o.System] && o.Key == "" && sys.Capabilities.Correlation:
 			creates = append(creates, o)
 		default:
 			if err := enqueueOffer(t, o); err != nil {
@@ -55,7 +61,8 @@ func handleOffers(t *txn.Txn) error {
 
 // canSkipQueue reports whether a system may sync a record that is not queued.
 func canSkipQueue(t *txn.Txn, system string) (bool, error) {
-	// A reference to a record that is not queued counts as one that is not coming.
+	// Records that others refer to always go through the queue. A referring record takes a target that is not queued for a target
+	// that is not coming.
 	if t.Config.Draining || t.Self.Superseded != 0 || refs.IsTarget(t, system) {
 		return false, nil
 	}
@@ -84,8 +91,9 @@ func isCaughtUp(t *txn.Txn, system string) (bool, error) {
 	return true, nil
 }
 
-// startOffer starts the write for o, unless the system or the step is full or the record has other
-// work pending. creates is the number of creates that the step was offered.
+// startOffer starts the write for o. It queues the record instead if the system has no capacity left, the step has used up its
+// budget, or the record is queued already. creates is the number of creates that the step is about to start, which affects their
+// priority.
 func startOffer(t *txn.Txn, o txn.Offer, creates int) error {
 	st, err := waits.LoadSystemState(t.Tx, o.System)
 	if err != nil {
@@ -106,6 +114,8 @@ func startOffer(t *txn.Txn, o txn.Offer, creates int) error {
 	return startRemoteRecord(t, o.System, o.Record, 0, waits.PriorityOfCreate(o.Fresh, creates))
 }
 
+// enqueueOffer queues the record of o. With CauseFeed, the scheduler later tries to write the record from its shadow, without a
+// read.
 func enqueueOffer(t *txn.Txn, o txn.Offer) error {
 	cause := model.CauseOther
 	if sys := t.Config.Systems[o.System]; o.Key != "" && stages.CanWriteFromShadow(&sys.Capabilities) {
@@ -114,6 +124,7 @@ func enqueueOffer(t *txn.Txn, o txn.Offer) error {
 	return waits.EnqueueItem(t, o.System, itemOf(o), t.Now, o.Fresh, cause)
 }
 
+// itemOf returns the queue's item for o: the local record if there is a link, and otherwise the shared record.
 func itemOf(o txn.Offer) model.Item {
 	if o.Key == "" {
 		return model.RecordItem(o.Record)

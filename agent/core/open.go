@@ -18,7 +18,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// handleOpened adopts the configuration and recovers the work that was in flight.
+// handleOpened handles the start of the agent, or a reload of its configuration. It adopts the configuration, and recovers the
+// work that was in flight.
 func handleOpened(t *txn.Txn, e event.Opened) error {
 	firstStart := t.Self.Incarnation == 0
 	if firstStart || !e.Reload {
@@ -71,7 +72,8 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := retryEverything(t, system); err != nil {
 			return err
 		}
-		if name := t.BindingOf(system).Pact(); e.Reload && !announced[name] { // the lease lists the systems
+		// A reload may have changed the systems, which the lease lists. So each pact is announced again, once.
+		if name := t.BindingOf(system).Pact(); e.Reload && !announced[name] {
 			announced[name] = true
 			if err := feed.AnnouncePauses(t, system); err != nil {
 				return err
@@ -81,8 +83,10 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 	return operator.ApplyInitialPauses(t, e.Pauses)
 }
 
-// startProcess starts a new incarnation. No pact syncs until its first handshake, because the store
-// may be stale. That includes the pacts that only a later reload configures.
+// startProcess starts a new incarnation. At the first start with a store, it also sets the agent's seed and generation.
+//
+// No pact syncs until its first handshake, because the store may be stale. So startProcess forgets the head of every pact in the
+// store, including the pacts that only a later reload configures.
 func startProcess(t *txn.Txn, e event.Opened) error {
 	restartMillis := t.Now
 	if t.Self.Incarnation == 0 {
@@ -91,7 +95,8 @@ func startProcess(t *txn.Txn, e event.Opened) error {
 		if e.Recovery != [32]byte{} {
 			t.Self.Seed = e.Recovery
 			if !e.RecoveryUnused {
-				t.Self.Generation = 2 // replaces a lost store
+				// The recovery key has been used before, so this store replaces a lost store.
+				t.Self.Generation = 2
 			}
 		}
 	}
@@ -141,7 +146,8 @@ func recoverCalls(t *txn.Txn, system string) error {
 	return nil
 }
 
-// clampRestartTime moves the time of the last start to the present if the clock has stepped back to before it, because creates wait for it.
+// clampRestartTime handles a clock that was set back to before the agent's last start, by moving the stored time of that start to
+// the present. Creates wait until some time after the start, and would otherwise wait too long.
 func clampRestartTime(t *txn.Txn, name crdt.Pact) error {
 	f, err := localfeed.GetFeed(t.Tx, name)
 	if err != nil || f.RestartMillis <= t.Now {

@@ -19,11 +19,16 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// tableSweepDelay puts off the sweep that follows an expired cursor until a table's deleted rows are known from
-// event.Vanished. The sweep would hold them as missing.
+// This file handles the events by which the agent learns about local records. A poll (handleListed) or a webhook (handleHinted)
+// names a changed record, and usually just queues a read. handleObserved and handleReadFailed pass the result of that read to
+// package pipeline.
+
+// tableSweepDelay puts off the sweep that follows an expired cursor in a table. By then, event.Vanished has reported the deleted
+// rows. An earlier sweep would hold those rows as missing.
 const tableSweepDelay = 2 * time.Minute
 
-// handleListed syncs or enqueues the records of one page of changes, and stores its cursor.
+// handleListed syncs or queues the records of one page of changes, and stores the cursor of the next page. A page with e.Until
+// belongs to the listing of the past, which has the older records that the stream of changes left out, and a cursor of its own.
 func handleListed(t *txn.Txn, e event.Listed) error {
 	if _, ok := t.Config.Systems[e.System]; !ok {
 		return nil
@@ -38,7 +43,8 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	if err != nil {
 		return err
 	}
-	fresh := st.ListedMillis != 0 // false during the first listing, whose records must not jump the backlog
+	// A fresh record goes ahead of the backlog. The records of the first listing are the backlog, so they are not fresh.
+	fresh := st.ListedMillis != 0
 	past := !e.Until.IsZero()
 	synced, err := syncListed(t, &e)
 	if err != nil {
@@ -52,8 +58,8 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	if past {
 		return waits.UpdateSystemState(t, e.System, func(st *waits.SystemState) { waits.AdvancePast(st, e.Until, e.Next, e.More) })
 	}
-	// The poller restarts the stream of a system with time ranges. Another one may skip changes until its clock has
-	// passed the cursor again.
+	// If the system's clock was set back, its listings may skip changes until the clock has passed the cursor again. A sweep at
+	// that time finds them. A system with time ranges needs no sweep, because the poller restarts its stream of changes.
 	if back := waits.LastListing(st).SetBack(e.ClockAhead); back > 0 && !t.Config.Systems[e.System].Capabilities.TimeRanges {
 		if err := scan.StartSweepBy(t, e.System, t.Now+back.Milliseconds()); err != nil {
 			return err
@@ -92,8 +98,9 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	return nil
 }
 
-// syncListed syncs the leading records of a page without queuing them, and returns their number. It
-// stops at the first one that the scheduler would not start now.
+// syncListed syncs the leading records of a page without queuing or reading them, which is possible if the listing carries whole
+// records. It stops at the first record that the scheduler would not start now, and returns the number of items that it has
+// handled.
 func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 	if !e.Current {
 		return 0, nil
@@ -125,8 +132,9 @@ func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 	return len(e.Items), nil
 }
 
-// isSyncedRevision reports whether a listed item needs no read, because its revision is known. Every row of a restored table needs
-// one: later writes may have brought a counter back to the number that the agent knows.
+// isSyncedRevision reports whether a listed item needs no read, because the agent has synced its revision already. While a
+// restored table is being checked, every row needs a read. The restore has set the row's revision back, and later writes may have
+// brought it to the very number that the agent knows.
 func isSyncedRevision(t *txn.Txn, system string, item connectors.Item) (bool, error) {
 	if known, err := t.IsKnownRevision(system, item); err != nil || !known {
 		return false, err
@@ -135,7 +143,8 @@ func isSyncedRevision(t *txn.Txn, system string, item connectors.Item) (bool, er
 	return !checking, err
 }
 
-// preloadListed reads the rows of a page's records. One after the other, that takes a third less time than between the rules.
+// preloadListed loads the store's rows for the records of a page into the cache. Loading them all at once takes a third less time
+// than loading each record's rows between the rules.
 func preloadListed(t *txn.Txn, e *event.Listed) error {
 	err := shadow.PreloadLinks(t.Tx, e.System, lists.Map(e.Items, func(item connectors.Item) string { return string(item.Key) }))
 	for i := 0; i < len(e.Items) && err == nil; i++ {
@@ -169,8 +178,10 @@ func canSyncListed(t *txn.Txn, system string, item connectors.Item) (bool, error
 	return !busy, err
 }
 
-// enqueueListed queues a read of a listed record, unless its revision was already read or the listing
-// shows that it is not shared. If fresh is set, a record that is not from the past goes to the front of the backlog.
+// enqueueListed queues a read of a listed record, or stores the tombstone of a deleted record. It queues nothing if the revision
+// is synced already, or if the listing shows that the record is not shared and has no new command.
+//
+// If fresh is true, the record goes to the front of the backlog, unless it comes from the listing of the past.
 func enqueueListed(t *txn.Txn, e *event.Listed, item connectors.Item, fresh bool) error {
 	system, past := e.System, !e.Until.IsZero()
 	if err := waits.WakeMissing(t, system, item.Key); err != nil {
@@ -200,6 +211,7 @@ func enqueueListed(t *txn.Txn, e *event.Listed, item connectors.Item, fresh bool
 		cause = model.CauseListing
 	}
 	if item.Provisional {
+		// The record may change again without a new revision, so the revision must not let the scheduler skip the read.
 		item.Revision = ""
 	}
 	if past {
@@ -239,7 +251,8 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 	} else if busy {
 		return waits.EnqueueSoon(t, e.System, it)
 	}
-	// With Requeue set, the tombstone may be newer than this read.
+	// The record exists, so its tombstone is obsolete. But if the record was queued again during the read, the tombstone may be
+	// newer than the read.
 	if !e.Record.Deleted && !state.Requeue {
 		if err := waits.DropTombstone(t, e.System, e.Record.Key); err != nil {
 			return err
@@ -252,8 +265,9 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 	return scan.Ingest(t, &e, read, state.Cause)
 }
 
-// mergeAsDelete reports a record that was merged into another as deleted, if its system has a replica. A duplicate
-// contact that a CRM has merged away thus loses its row. Other events are returned unchanged.
+// mergeAsDelete turns the failed read of a record that was merged into another record into the read of a deleted record. It does
+// so only if the system has a replica, which is another system of this agent that mirrors its records exactly. A duplicate
+// contact that a CRM has merged away thus loses its row in the replica. Other events are returned unchanged.
 func mergeAsDelete(t *txn.Txn, ev event.Event) event.Event {
 	e, ok := ev.(event.ReadFailed)
 	if !ok || e.Fault.Class != connectors.ClassNotFound || e.Fault.MergedInto == "" {

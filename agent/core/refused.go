@@ -11,11 +11,14 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 )
 
-// retryAfterChanges retries the refused writes whose cause the step's changes of other records may have removed.
+// retryAfterChanges retries refused writes after the step has changed other records, because such a change may have removed the
+// cause. For example, a system may refuse to close a parent until its subtask is closed. The step's notices show which records
+// were edited or updated.
 func retryAfterChanges(t *txn.Txn) error {
 	for _, e := range t.Effects() {
 		n, ok := e.(effect.Notice)
-		if !ok || n.Kind != effect.NoticeEdit && n.Kind != effect.NoticeUpdated || t.PactOf(n.System) == nil {
+		isChange := ok && (n.Kind == effect.NoticeEdit || n.Kind == effect.NoticeUpdated)
+		if !isChange || t.PactOf(n.System) == nil {
 			continue
 		}
 		if found, err := waits.HasRefusals(t, n.System); err != nil {
@@ -36,7 +39,8 @@ func retryAfterChanges(t *txn.Txn) error {
 	return nil
 }
 
-// retryEverything ends the backoffs of a system and probes its refused writes, after a start or an outage.
+// retryEverything ends the backoffs of a system, and retries a few refused writes of each kind to see whether they work now. It
+// runs after a start, a reload or an outage.
 func retryEverything(t *txn.Txn, system string) error {
 	for _, name := range []string{system, table.TransferQueue(system)} {
 		if err := waits.EndBackoffs(t, name, math.MaxInt); err != nil {

@@ -19,8 +19,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// schedule starts the due work of the systems that ev concerns, and of those whose queues the step
-// has changed, unless they are paused.
+// This file starts queued work at the end of each step. Each system has a queue of items. An item is a local record to read or
+// update, or a shared record to create. The queue has two lanes: the live lane for current changes, and the backlog for bulk work
+// such as a first listing. A system's capacity limits its calls in flight.
+
+// schedule starts the due work of the systems that ev concerns, and of the systems whose queues the step has changed. It skips
+// paused systems.
 func schedule(t *txn.Txn, ev event.Event) error {
 	requestScheduling(t, ev)
 	again, err := t.RunScheduling(func(system string) error {
@@ -41,7 +45,8 @@ func schedule(t *txn.Txn, ev event.Event) error {
 	return err
 }
 
-// requestScheduling requests it for the systems of a frequent event, and for all systems otherwise.
+// requestScheduling marks the systems whose queues ev may affect. A frequent event marks only its own system, or the systems of
+// its pact. Most other events mark all systems.
 func requestScheduling(t *txn.Txn, ev event.Event) {
 	var systems []string
 	switch e := ev.(type) {
@@ -99,7 +104,10 @@ func isReady(t *txn.Txn, system string) (bool, error) {
 	return !waits, err
 }
 
-// scheduleWork starts a system's due items, and then the reads of its job, up to its capacity.
+// scheduleWork starts a system's due items, up to its capacity. If capacity is left, it advances the system's job, such as a
+// backfill, and starts the reads that the job has queued.
+//
+// Before that, it advances the processes that can queue items or keep the system waiting, such as the recovery of a table.
 func scheduleWork(t *txn.Txn, system string) error {
 	if ready, err := isReady(t, system); err != nil || !ready {
 		return err
@@ -113,6 +121,7 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if err := links.AdvanceExisting(t, system, func() (bool, error) { return scan.IsBackfilling(t, system) }); err != nil {
 		return err
 	}
+	// Some systems have waited to learn which links of an earlier sync apply. A sweep now finds the records that had those links.
 	seeking, err := links.EndSeeking(t, system)
 	if err != nil {
 		return err
@@ -141,7 +150,7 @@ func scheduleWork(t *txn.Txn, system string) error {
 	return err
 }
 
-// startDueItems starts a system's due items. It reports whether none is left, and the system has capacity for more.
+// startDueItems starts a system's due items. idle is true if no due item is left, and the system has capacity for more.
 func startDueItems(t *txn.Txn, system string) (idle bool, err error) {
 	t.RenewBudget()
 	for started := 0; ; started++ {
@@ -173,9 +182,9 @@ func startDueItems(t *txn.Txn, system string) (idle bool, err error) {
 	}
 }
 
-// pickNextItem returns the item to start now, or else the one that is due first, with its due time.
-// If both lanes have a due item, the live one goes first, but only waits.MaxBacklogSkips times in a
-// row.
+// pickNextItem returns the item to start now, or else the item that is due first. It also returns the item's due time, and false
+// if there is no item to pick. If both lanes have a due item, the live item goes first. After waits.MaxBacklogSkips live items in
+// a row, the backlog gets a turn.
 func pickNextItem(t *txn.Txn, system string, st *waits.SystemState) (model.Item, int64, bool, error) {
 	live, liveDue, hasLive, err := waits.NextItem(t, waits.Live, system)
 	if err != nil {
@@ -186,7 +195,8 @@ func pickNextItem(t *txn.Txn, system string, st *waits.SystemState) (model.Item,
 		hasBacklog, err = intents.CanStartCreate(t, system)
 	}
 	liveReady := hasLive && !waits.IsNotYetDue(t, liveDue)
-	liveIsSooner := waits.IsNotYetDue(t, backlogDue) && (liveReady || hasLive && liveDue < backlogDue)
+	liveDueFirst := hasLive && liveDue < backlogDue
+	liveIsSooner := waits.IsNotYetDue(t, backlogDue) && (liveReady || liveDueFirst)
 	switch {
 	case err != nil || !hasBacklog || liveIsSooner:
 		return live, liveDue, hasLive, err
@@ -198,13 +208,14 @@ func pickNextItem(t *txn.Txn, system string, st *waits.SystemState) (model.Item,
 	return backlog, backlogDue, true, waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.Overtaken = 0 })
 }
 
-// startWorkItem starts the read or the update of a local record, or the create of a shared one.
+// startWorkItem starts the read or the update of a local record, or the create of a shared record.
 func startWorkItem(t *txn.Txn, system string, it model.Item) error {
 	state, _, err := waits.LoadWork(t, system, it)
 	if err != nil {
 		return err
 	}
 	if state.Cause == model.CauseParked {
+		// The item belongs to the backlog, and was only in the live lane to wait until it is due.
 		return waits.Unpark(t, system, it, state)
 	}
 	if it.Kind == model.ItemRecord {
@@ -248,8 +259,8 @@ func startWorkItem(t *txn.Txn, system string, it model.Item) error {
 	return waits.StartRead(t, system, it, &state)
 }
 
-// startUpdate writes new values from the feed to a linked record that is not queued. If that takes a
-// read, it queues one.
+// startUpdate writes new values from the feed to a linked record that is not queued. If the record must be read first,
+// startUpdate queues that read instead.
 func startUpdate(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
 	if started, err := pipeline.WriteFromShadow(t, system, id, key); err != nil || started {
 		return err
@@ -257,8 +268,8 @@ func startUpdate(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key
 	return waits.EnqueueKey(t, system, key)
 }
 
-// startRemoteRecord syncs a shared record that has no local key yet and is not queued. attempts counts
-// earlier failures.
+// startRemoteRecord runs the Create stage for a shared record that has no local record yet and is not queued. attempts counts
+// earlier failures. Any write that the stage starts gets the given priority.
 func startRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, priority connectors.Priority) error {
 	if err := clampRestartTime(t, t.PactOf(system).Name); err != nil {
 		return err

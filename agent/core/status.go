@@ -19,6 +19,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file has queries that the driver and the service run outside of a step, for example to show a system's status. None of
+// them changes the store.
+
 // SystemStatus counts the links and the pending work of one system.
 type SystemStatus struct {
 	Linked int // linked records
@@ -26,10 +29,11 @@ type SystemStatus struct {
 	// elsewhere, or are out of scope.
 	Detached int
 	Reads    int // queued reads and creates, and one more while older records remain to be listed
-	Missing  int // of these, the reads that only check whether a record that has disappeared is back
-	Intents  int // unconfirmed writes
-	InDoubt  int // intents with an ambiguous result
-	Files    int // attachments queued for reading or fetching
+	// Missing is the part of Reads that only checks whether a record that has disappeared is back.
+	Missing int
+	Intents int // unconfirmed writes
+	InDoubt int // intents with an ambiguous result
+	Files   int // attachments queued for reading or fetching
 	// CheckingRestore is set while the rows of a restored table are compared with their shadows.
 	CheckingRestore bool
 }
@@ -40,7 +44,7 @@ func SourceCursor(tx store.Tx, system string) (connectors.Cursor, error) {
 	return st.Cursor, err
 }
 
-// SyncedKeys returns those of keys whose records are linked, sync, and are not held as a whole.
+// SyncedKeys filters keys down to the records that are linked, are syncing, and have no hold on the whole record.
 func SyncedKeys(tx store.Tx, system string, keys []connectors.Key) ([]connectors.Key, error) {
 	t := txn.New(tx, nil, 0)
 	return store.Select(keys, func(key connectors.Key) (bool, error) {
@@ -53,9 +57,9 @@ func SyncedKeys(tx store.Tx, system string, keys []connectors.Key) ([]connectors
 	})
 }
 
-// PastQuery returns the cursor and the times of the next page of the records that a system's change stream
-// left out, or nil if all were listed. ready is false while the page must wait, because the core could not
-// tell yet which of its records need a read.
+// PastQuery returns the query for the next page of the listing of the past, which has the older records that a system's stream of
+// changes left out. q is nil if all of those records were listed. ready is false while the page must wait for the schema or the
+// feed, because the core could not tell yet which records need a read.
 func PastQuery(tx store.Tx, config *model.Config, system string) (q *connectors.Query, ready bool, err error) {
 	st, err := waits.LoadSystemState(tx, system)
 	if err != nil {
@@ -101,9 +105,9 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	return st, err
 }
 
-// UnfinishedWork names the work of a system that has begun and not ended: reads and transfers in flight, and records that
-// wait for another attempt, each with its [waits.WorkState.Reason]. It leaves out what a hold explains, and looks at no more than
-// limit items of each queue.
+// UnfinishedWork lists the work of a system that has begun and not ended: reads and transfers in flight, and records that wait
+// for another attempt. The result maps a name, such as "record 1042", to the item's [waits.WorkState.Reason]. Work that a hold
+// explains is left out. UnfinishedWork looks at no more than limit items of each queue.
 func UnfinishedWork(t *txn.Txn, system string, limit int) (map[string]string, error) {
 	reasons := map[string]string{}
 	files, err := waits.Unfinished(t.Tx, table.TransferQueue(system), limit)
@@ -148,9 +152,9 @@ func recordOfItem(t *txn.Txn, system string, it model.Item) (name string, id crd
 	return it.Name, id, err
 }
 
-// WaitingRecords returns the records among ids that have an open write or wait in the system's
-// queue, and have no hold. If there are none, it looks for such records at the front of the live
-// queue instead. Its cost does not depend on the number of records in the store.
+// WaitingRecords returns the records among ids that have an open write or wait in the system's queue, and have no hold. If ids
+// has no such record, it looks for such records at the front of the queue's live lane instead. Its cost does not depend on the
+// number of records in the store.
 func WaitingRecords(tx store.Tx, system string, ids []crdt.RecordID, nowMillis int64) ([]crdt.RecordID, error) {
 	tx = table.BufferOf(tx) // each record needs the same rows
 	isWaiting := func(id crdt.RecordID) (bool, error) {
@@ -185,6 +189,7 @@ func WaitingRecords(tx store.Tx, system string, ids []crdt.RecordID, nowMillis i
 	return store.Select(queued, isWaiting)
 }
 
+// hasPendingWork reports whether a shared record has an open write, or waits in the queue under its ID or its local key.
 func hasPendingWork(tx store.Tx, system string, id crdt.RecordID, nowMillis int64) (bool, error) {
 	if open, err := intents.WriteOpen(tx, system, id); err != nil || open {
 		return open, err
@@ -211,8 +216,9 @@ func Query[T any](tx store.Tx, cfg *model.Config, system string, fn func(*txn.Tx
 	return fn(t, system)
 }
 
-// MayHaveLostLink reports whether a restore may have lost the link of an unlinked record. It fails while the sync is still
-// finding its other pairs, which may include the record's.
+// MayHaveLostLink reports whether an unlinked record may have had a link that was lost in a restore. That is possible if the
+// store replaces a lost store, and no operator has excluded the record. It returns an error while the sync is still finding its
+// pairs of records again, because the sync may yet find this record's link.
 func MayHaveLostLink(tx store.Tx, config *model.Config, system string, key connectors.Key) (bool, error) {
 	t := txn.New(tx, config, 0)
 	if times, err := intents.LoadBackfillTimes(t, system); err != nil || times.ConnectedMillis != 0 {
@@ -227,7 +233,8 @@ func MayHaveLostLink(tx store.Tx, config *model.Config, system string, key conne
 		if err != nil {
 			return false, err
 		}
-		if t.IsGuarded(name) && !st.InitialScanDone || st.SeeksOriginals || sweep.Open() {
+		awaitsFirstScan := t.IsGuarded(name) && !st.InitialScanDone
+		if awaitsFirstScan || st.SeeksOriginals || sweep.Open() {
 			return false, errors.New("the restored sync is still finding its pairs")
 		}
 	}

@@ -35,11 +35,11 @@ var (
 // maxJournalPrune limits the journal rows that one Woken deletes.
 const maxJournalPrune = 2048
 
-// Step processes one event and returns its effects. An [effect.Read] may start at once; the others
-// must wait until tx has committed, except as [MayStartEarly] allows. If tx is a [table.Buffer], the caller flushes it.
-// On an error, such as a failing or corrupt store, the caller
-// must roll tx back. Step is deterministic: the same store, configuration and event give the same
+// Step processes one event and returns its effects. It is deterministic: the same store, configuration and event give the same
 // writes and effects.
+//
+// An [effect.Read] may start at once. The other effects must wait until tx has committed, except as [MayStartEarly] allows. If tx
+// is a [table.Buffer], the caller flushes it. On an error, such as a failing or corrupt store, the caller must roll tx back.
 func Step(tx store.Tx, cfg *model.Config, ev event.Event) ([]effect.Effect, error) {
 	rows := table.BufferOf(tx)
 	effects, err := runStep(txn.New(rows, cfg, ev.Now()), ev)
@@ -52,6 +52,8 @@ func Step(tx store.Tx, cfg *model.Config, ev event.Event) ([]effect.Effect, erro
 	return effects, nil
 }
 
+// runStep handles the event, and then starts the work that has become possible: writes for changes from the feed, retries of
+// refused writes, and due items of the queues.
 func runStep(t *txn.Txn, ev event.Event) ([]effect.Effect, error) {
 	if err := handleEvent(t, ev); err != nil {
 		return nil, err
@@ -62,7 +64,9 @@ func runStep(t *txn.Txn, ev event.Event) ([]effect.Effect, error) {
 	if err := retryAfterChanges(t); err != nil {
 		return nil, err
 	}
-	if t.Self.Superseded != 0 { // store the state, but discard all other effects
+	if t.Self.Superseded != 0 {
+		// Another copy of the agent has taken over. The step stores its state, but discards its effects and only reports the
+		// takeover.
 		_, err := finishStep(t)
 		return []effect.Effect{effect.Notice{Kind: effect.NoticeSuperseded}, effect.Wake{AtMillis: t.Now}}, err
 	}
@@ -72,6 +76,7 @@ func runStep(t *txn.Txn, ev event.Event) ([]effect.Effect, error) {
 	return finishStep(t)
 }
 
+// finishStep signs the step's new ops, stores its remaining changes, and returns its effects.
 func finishStep(t *txn.Txn) ([]effect.Effect, error) {
 	if err := feed.SignOps(t); err != nil {
 		return nil, err
@@ -207,6 +212,7 @@ func answer[E any](t *txn.Txn, command E, handle func(*txn.Txn, E) (effect.Comma
 	return err
 }
 
+// handleResults handles several results of calls in one step. Each result gets a write budget of its own.
 func handleResults(t *txn.Txn, e event.Results) error {
 	if err := preloadCreated(t, e.Events); err != nil {
 		return err
@@ -220,9 +226,9 @@ func handleResults(t *txn.Txn, e event.Results) error {
 	return nil
 }
 
-// refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and
-// reports whether it did. The handshake detects a restored store by comparing the hub's ops with
-// the outbox's newest one, and a new op would hide the difference.
+// refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and reports whether it did. The
+// handshake detects a restored store by comparing the hub's ops with the newest op of the outbox. A new op would hide the
+// difference.
 func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error) {
 	var p *pact.Pact
 	switch e := ev.(type) {
@@ -256,7 +262,7 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 	return true, nil
 }
 
-// handleWoken does the periodic work.
+// handleWoken does the periodic work. A Woken that names a system only advances that system's scans.
 func handleWoken(t *txn.Txn, e event.Woken) error {
 	if e.System != "" {
 		return scan.AdvanceDue(t, e.System)

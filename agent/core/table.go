@@ -17,8 +17,15 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// handleVanished treats absent records as listed deletions. After a database failover they may have been lost instead, and
-// after a lost store never have been created, so a brake holds them, unless the check of a restored table does.
+// This file handles what only database tables need. Rows can vanish without a listed deletion (handleVanished), and a table can
+// be restored from a backup (handleRestoreChecked). One statement can also empty the table or edit most rows. CompareSample
+// measures that on a random sample of rows, before the changes are listed.
+
+// handleVanished treats rows that are proven absent as listed deletions.
+//
+// In two cases the rows may not have been deleted at all. After a database failover, they may have been lost. After a lost store,
+// they may never have been created. handleVanished then engages the brake for deletes, unless the check of a restored table holds
+// the rows anyway.
 func handleVanished(t *txn.Txn, e event.Vanished) error {
 	if t.PactOf(e.System) == nil {
 		return nil
@@ -46,7 +53,8 @@ func handleVanished(t *txn.Txn, e event.Vanished) error {
 	return nil
 }
 
-// handleRestoreChecked ends the check of a restored table, or its recovery, once every listed or absent row has been read.
+// handleRestoreChecked ends the recovery of a table after a lost store, or the check of a table that was restored from a backup.
+// Either ends only once every listed or absent row has been read. The driver repeats the event until then.
 func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
 	if err := links.EndRecovery(t, e.System, e.BeganMillis); err != nil {
 		return err
@@ -68,7 +76,8 @@ func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
 	return waits.EndComparison(t, e.System)
 }
 
-// CompareSample compares the results of reading the keys of localfeed.SampleKeys with their shadows.
+// CompareSample compares a random sample of rows with their shadows, and counts the rows that are missing or edited. keys comes
+// from localfeed.SampleKeys, and results[i] is the result of reading keys[i].
 func CompareSample(tx store.Tx, config *model.Config, nowMillis int64, system string, keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error) {
 	s := model.Sample{Size: len(keys), Edited: map[crdt.Field]int{}, Moved: map[string]model.MovedCount{}}
 	t := txn.New(tx, config, nowMillis)
@@ -84,7 +93,9 @@ func CompareSample(tx store.Tx, config *model.Config, nowMillis int64, system st
 		sh, err := t.ShadowByKey(system, key)
 		switch {
 		case err != nil || sh == nil || sh.State() != shadow.Synced:
-		case rollback.MayAffect(sh): // the check of the restore asks about it
+		case rollback.MayAffect(sh):
+			// A restore may explain a difference in this row. The check of that restore asks the operator about it, so it is not
+			// compared here.
 			if results[i].Err == nil {
 				s.Found++
 			}
@@ -100,7 +111,8 @@ func CompareSample(tx store.Tx, config *model.Config, nowMillis int64, system st
 	return s, nil
 }
 
-// addFound counts a row that exists. Its edits are no news if they are held, or if the row is being written or awaits a read.
+// addFound counts a row that exists, and the fields in which it was edited. Edits that the agent already knows about do not
+// count: edits that are held, and the edits of a row that is being written or awaits a read.
 func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec *connectors.Record) error {
 	b := t.BindingOf(system)
 	edited := editedFields(b, sh, rec)
@@ -113,7 +125,9 @@ func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec
 		}
 		s.Moved[rec.KeySpace] = c
 	}
-	if len(edited) == 0 || sh.Binding != b.Revision() && sh.Rules != model.RuleDigests(b) { // under a new rule, the field may be another one
+	// Under new rules a field may map to another column, so a difference from the shadow need not be an edit.
+	rulesChanged := func() bool { return sh.Binding != b.Revision() && sh.Rules != model.RuleDigests(b) }
+	if len(edited) == 0 || rulesChanged() {
 		return nil
 	}
 	if writing, err := intents.WriteOpen(t.Tx, system, sh.ID); err != nil || writing {
@@ -128,7 +142,8 @@ func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec
 	}
 	edited = slices.DeleteFunc(edited, func(f crdt.Field) bool {
 		return slices.ContainsFunc(held, func(h model.Hold) bool {
-			return h.Outgoing && (h.Field == "" || h.Field == f) && h.Code != model.CodeRefWaiting // such an edit is still to be sent
+			// An edit that only waits for the target of a reference still counts, because it is going to be sent.
+			return h.Outgoing && (h.Field == "" || h.Field == f) && h.Code != model.CodeRefWaiting
 		})
 	})
 	for _, f := range edited {
@@ -140,16 +155,19 @@ func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec
 	return nil
 }
 
-// editedFields returns the fields that the binding sends and that differ from their shadows, other than by being added again.
+// editedFields returns the fields that the binding sends and that differ from their shadows. A field does not count if its column
+// was dropped and added again.
 func editedFields(b model.Binding, sh *shadow.Record, rec *connectors.Record) []crdt.Field {
 	recreated := func(local string) bool { return sh.FieldSerial != 0 && rec.FieldSerials[local] > sh.FieldSerial }
 	return lists.Filter(b.Fields(), func(f crdt.Field) bool {
 		old, locals := sh.Field(f).Observed, b.Locals(f)
-		return b.Sends(f) && old != "" && model.HasAll(rec.Fields, locals) && !old.Matches(rec.Fields, locals) && !slices.ContainsFunc(locals, recreated)
+		differs := func() bool { return old != "" && model.HasAll(rec.Fields, locals) && !old.Matches(rec.Fields, locals) }
+		return b.Sends(f) && differs() && !slices.ContainsFunc(locals, recreated)
 	})
 }
 
-// addMissing counts a row that was not found, unless that is no news.
+// addMissing counts a row that was not found, unless the agent already knows about its absence or another side has deleted it
+// too. It also counts the row as Old if it was shared long ago, or else as Preexisting if it came with a first load.
 func addMissing(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record) error {
 	if known, err := isKnownMissing(t, system, sh); err != nil || known {
 		return err
@@ -172,8 +190,9 @@ func addMissing(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record) e
 	return err
 }
 
-// isKnownMissing reports whether a missing row is being written, or its delete is queued or held. The holds of a read
-// that has missed the row do not count, because they would not keep its delete from being sent.
+// isKnownMissing reports whether the agent already deals with a missing row: the row is being written, or its delete is queued or
+// held. A hold that only says that a read has missed the row does not count, because that hold would not keep the delete from
+// being sent.
 func isKnownMissing(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	if writing, err := intents.WriteOpen(t.Tx, system, sh.ID); err != nil || writing {
 		return writing, err

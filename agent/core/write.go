@@ -37,11 +37,14 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 	return scan.RecheckRecord(t, system, in.Record) // not every write is followed by a read
 }
 
-// loseResult handles an open write whose result will not be processed.
+// loseResult handles an open write whose result the core will not process, because the agent has restarted or the binding was
+// removed. A write that was in flight is in doubt from then on. The delete of a duplicate and an unsubscribe are simply dropped,
+// because the agent plans them again if they are still needed.
 func loseResult(t *txn.Txn, system string, in *plan.Intent) error {
 	switch {
 	case in.DeletesDuplicate():
-		return intents.Delete(t, system, in) // the next read deletes it again if it still exists
+		// If the duplicate still exists, its next read deletes it again.
+		return intents.Delete(t, system, in)
 	case in.UnsubscribesUnlinked():
 		return cmp.Or(intents.Delete(t, system, in), waits.EnqueueRecord(t, system, in.Record))
 	case in.AwaitsDriver():
@@ -50,7 +53,8 @@ func loseResult(t *txn.Txn, system string, in *plan.Intent) error {
 	return nil
 }
 
-// preloadCreated preloads the links of the keys that a batch of creates has returned.
+// preloadCreated loads the links of the keys that a batch of creates has returned into the cache, which is faster than one by
+// one. It does nothing unless every result belongs to a create.
 func preloadCreated(t *txn.Txn, results []event.Event) error {
 	var system string
 	var keys []string
