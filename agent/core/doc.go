@@ -1,8 +1,8 @@
 // Package core implements an agent's sync logic as a deterministic function. [Step] takes one event
 // and a transaction, writes all state changes through that transaction, and returns the effects
 // that the driver must perform. It uses no clock, randomness, goroutines or I/O, so a simulator can
-// replay a whole run from one seed. docs/glossary.md defines the terms, and docs/develop/sync-rules.md the
-// rules.
+// replay a whole run from one seed. Start with agent/DESIGN.md, which follows two examples. docs/glossary.md
+// defines the terms, and docs/develop/sync-rules.md specifies the rules.
 //
 // Within agent, it may import store/..., effect, entries, erasure, event, feed, intents, lifecycle, links, model, operator,
 // pipeline, plan, refs, reports, scan, stages, transfers, txn and waits.
@@ -36,12 +36,13 @@
 //
 // Each step handles its event, then starts the due work of the systems that it has affected, and
 // finally stores the changed shadows and the journal lines. A Woken affects all systems, so the driver
-// must send one after changing the configuration. It may combine answers in an [event.Results].
+// must send a Woken after changing the configuration. It may combine answers in an [event.Results].
 //
 // # The way of a record
 //
 //  1. Listed or Hinted names a changed record, or [feed.HandleFeedBatch] stores a register in the local feed and offers its
-//     record to the systems. Either queues a read, unless the listing carries the record or a write can start at once.
+//     record to the systems. Each of these queues a read of the record. The read is left out if the listing has the whole record,
+//     or if a write to a table can start without a read.
 //  2. scheduleWork starts the item with a Read.
 //  3. Observed returns the record, and [pipeline.IngestRecord] takes it through the stages. The step returns a Publish for
 //     their ops, and a Write for their write.
@@ -50,10 +51,11 @@
 // # Packages
 //
 // Each package imports only packages above it in these tables. Its package comment lists the tables that it owns.
-// The first ones decide, and have no access to the store:
+// The packages of the first table decide, and have no access to the store:
 //
 //	model      configuration, the Binding interface, shadow digests, and the values that all packages share
 //	notemark   the mark by which the agent recognizes its own notes
+//	wording    the texts that the agent writes into tickets
 //	effect     the outputs of Step
 //	event      the inputs of Step
 //	plan       facts, actions, and the rules for fields
@@ -61,7 +63,7 @@
 //	lifecycle  the rules for creates, deletes, scope, and systems restored from backup
 //	stages     the five stages
 //
-// The next ones find facts and make changes for package pipeline, and for the events that are not reads:
+// The packages of the second table find facts and make changes for package pipeline, and for the events that are not reads:
 //
 //	txn        the state of one step
 //	waits      the work queue, holds and brakes
@@ -73,7 +75,7 @@
 //	erasure    erased records, their local copies, and the purge of the store
 //	pipeline   loads the facts for a stage, and applies its actions
 //
-// The last ones handle events:
+// The packages of the last table handle events:
 //
 //	transfers  the contents of files
 //	reports    attestations, record numbers and unapplied values, for other sites

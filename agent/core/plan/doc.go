@@ -1,5 +1,8 @@
-// Package plan defines the input and the output of all stages, and has the rules for fields. It has no access to the store.
-// A [Planner] has the [Facts] of one record, and collects each [Action] that the rules decide on.
+// Package plan defines what the rules of a sync read and what they can do, and has the rules for fields. It has no access to the store.
+//
+// A rule is a function that takes a planner. A [Planner] has the [Facts] of one record, and collects each [Action] that the rules
+// decide on. The rules for fields take a [FieldPlanner], which adds the [FieldFacts]. The files facts*.go have all facts, and
+// actions.go has all actions. agent/DESIGN.md follows two examples, and shows how to add a rule.
 //
 // For each read of a linked record, package stages calls these rules, in this order:
 //
@@ -8,11 +11,11 @@
 //	ResolveConflicts   What does the pact's policy do about the edits that lost?
 //	Update             Which fields need the pact's values?
 //
-// [Share] and [Create] plan the first ops and the first write of a record, and [Compare] explains how a record
-// differs from the pact. A [Kind] has the rules that differ between scalars, set elements, counters and consent.
+// [Share] plans the first ops of a local record, and [Create] plans the first write of a copy. [Compare] explains how a record
+// differs from the pact, for "entente verify". A [Kind] has the rules that differ between scalars, set elements, counters and consent.
 //
-// [ExpandSets] turns each element of a set into a field, and references are translated between record IDs and local keys, so
-// the rules treat both like any value.
+// Two translations let the same rules handle more types of fields. [ExpandSets] presents each element of a set, such as one label, as a
+// field of its own. It also translates each reference, such as a parent, between a shared record's ID and a local key.
 //
 // A decision with many cases is a struct of facts with a Decide method, such as [Change]. The first case that applies
 // wins, and the table in its test is its specification.
@@ -22,28 +25,26 @@
 //
 // # History
 //
-// The package interprets the change history of a local record: when a field was edited, and
-// what happened around one of the agent's writes. A mark is the ID of the newest history entry at
-// some earlier read. The package's functions are pure.
+// Many systems keep a history of each record's changes. The files history*.go read from it when a field was edited, and
+// what happened around one of the agent's writes. There, a mark is the ID of the newest history entry at an earlier read, so the
+// entries after the mark are new.
 //
 // A reaction is a change that a system's automation makes because of the agent's own write, such as
-// reopening a ticket that gets a comment. [FollowsOwnWrite] recognizes one from the history alone.
+// reopening a ticket that gets a comment. [FollowsOwnWrite] recognizes a reaction from the history alone.
 //
 // # Redactions
 //
-// The package tells an edit that takes something out of a text from one that corrects it.
-//
-// No system reports why a user edited a text. A correction must not alert an operator or notify a
-// customer again, and a removed password must not stay in a copy, so [CompareTexts] decides by the words
-// that the edit removed and added. Where a copy can simply be overwritten, the result changes nothing.
+// An edit of a text may correct it, or take something out of it, such as a password. No system reports which of the two a user meant.
+// A correction must not alert an operator or notify a customer again, and a removed password must not stay in a copy. So
+// [CompareTexts] decides by the words that the edit has removed and added. The decision matters only where the agent cannot simply
+// overwrite the copy.
 //
 // # Three-way merges
 //
-// The package merges two concurrent edits, given their common base. [MergeParts] merges maps, [MergeItems]
-// lists of maps, and [MergeText] texts.
+// The files threeway*.go merge two concurrent edits, given the value that both began with. [MergeParts] merges maps, such as addresses.
+// [MergeItems] merges lists of maps, such as the lines of an order, and [MergeText] merges texts.
 //
-// Both texts are first aligned with the base by lines. A change made by only one side is kept, and
-// an identical change made by both is kept once. Lines that both inserted at the same place are all
-// kept. Lines that both changed are merged in the same way by words. If both changed the same
-// words, the merge fails.
+// MergeText first aligns both texts with the base, line by line. It keeps a change that only one side has made, and keeps a change that
+// both have made only once. If both sides have inserted lines at the same place, it keeps all of those lines. If both have changed the
+// same line, it merges that line in the same way, word by word. If both have changed the same words, the merge fails.
 package plan
