@@ -5,13 +5,14 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Absence reports to other sites that a system no longer returns a record. It is the value of a
-// crdt.AbsenceField, and contains no local keys, since those sites read it.
+// Absence reports to other sites that a system no longer returns a record. It is stored in the register crdt.AbsenceField. It
+// contains no local keys, because the other sites can read that register.
 type Absence struct {
 	Merged bool // a user merged the local record into another
 	Moved  bool // a user moved the local record out of the binding's scope
 	Denied bool // the record may be in place, but the account may not read it
-	// Survivor is the record that now receives the entries, or zero if there is none.
+	// Survivor is the shared record that now receives the absent record's entries, as after a merge of two tickets. It is zero
+	// if there is no such record.
 	Survivor crdt.RecordID
 }
 
@@ -30,7 +31,8 @@ func (a Absence) Value() value.Value {
 	return value.Map(parts)
 }
 
-// ParseAbsence decodes the result of opening an absence register. It reports false if that is null, unreadable or an [Ending].
+// ParseAbsence decodes an absence register. v and err are the results of decrypting the register. absent is false if the
+// register is null or unreadable, or if it contains an [Ending].
 func ParseAbsence(v value.Value, err error) (a Absence, absent bool) {
 	merged, absent := v.Get("merged")
 	if err != nil || !absent {
@@ -45,9 +47,10 @@ func ParseAbsence(v value.Value, err error) (a Absence, absent bool) {
 	return a, true
 }
 
-// Ending is the other value of a crdt.AbsenceField. It reports that a ticket still exists, but takes no further changes.
+// Ending reports to other sites that a ticket still exists, but takes no further changes. A crdt.AbsenceField may contain an
+// Ending in place of an [Absence].
 type Ending struct {
-	// Closed means that its system has closed it for good. Otherwise a person has unlinked it.
+	// Closed is true if the ticket's system has closed the ticket for good. It is false if a person has unlinked the ticket.
 	Closed   bool
 	AtMillis int64
 }
@@ -57,7 +60,8 @@ func (e Ending) Value() value.Value {
 	return value.Map(map[string]value.Value{"closed": value.Bool(e.Closed), "at": value.Int(e.AtMillis)})
 }
 
-// ParseEnding decodes the result of opening an absence register. It reports false unless that has an Ending.
+// ParseEnding decodes an absence register. v and err are the results of decrypting the register. ended is true if the register
+// is readable and contains an Ending.
 func ParseEnding(v value.Value, err error) (e Ending, ended bool) {
 	closed, ended := v.Get("closed")
 	at, _ := v.Get("at")

@@ -1,5 +1,9 @@
 package model
 
+// This file decides how many calls to a system may be in flight. Reads, writes and lookups share one budget, the system's
+// Capacity, and each call takes its Cost from that budget. For example, if a system reads batches of 100 and writes one record
+// at a time, its default capacity is 200. A read then costs 1, and a write 25.
+
 // MaxBatch limits the batch size for which Window allows calls. Larger batches save few requests,
 // and every call in progress is a row in the store.
 const MaxBatch = 512
@@ -17,10 +21,11 @@ const (
 	CallFind
 )
 
-// Window returns how many calls of one kind may be in progress if no others are.
-// With batches, that is one batch in progress and one being collected.
+// Window returns how many calls of one kind may be in progress while no calls of another kind are. That is usually
+// System.Concurrency. If the system takes batches, the window is large enough for one batch in progress and one being collected.
 func (c *Config) Window(system string, kind CallKind) int { return c.windows(system)[kind] }
 
+// windows returns the Window of each CallKind.
 func (c *Config) windows(system string) [3]int {
 	sys := c.Systems[system]
 	all := [...]int{CallRead: sys.Capabilities.ReadBatch, CallWrite: sys.Capabilities.WriteBatch, CallFind: 0}

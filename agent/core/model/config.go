@@ -20,11 +20,11 @@ const (
 	// MinAmbiguousWait is the least time to wait for the effect of an ambiguous write before the
 	// write counts as failed. It applies if the system's MaxStaleness is shorter.
 	MinAmbiguousWait = 5 * time.Second
-	// EchoWindow is how long after the agent's write an automation's normalization of the value
-	// counts as an echo and is not sent.
+	// EchoWindow is how long after the agent's write an automation may normalize the written value, for example by trimming it.
+	// Within that time, the change counts as an echo and is not sent.
 	EchoWindow = 10 * time.Minute
-	// FileWait is how long a loose file waits for a comment of its uploader. The wait only groups the two; it never
-	// decides whether the file is sent.
+	// FileWait is how long a loose file, which belongs to no known comment, waits for a comment by the user who uploaded it. The
+	// wait only groups the file with the comment. It never decides whether the file is sent.
 	FileWait = 2 * time.Minute
 	// FetchAttempts is how often the fetch of a file may fail before its comment is written without it.
 	FetchAttempts = 3
@@ -47,10 +47,11 @@ type Config struct {
 	Ended []EndedPact
 	// Keyring holds the keys of the pacts. If it is nil, ops are neither encrypted nor signed.
 	Keyring *keyring.Keyring
-	// Seed is Opened.Recovery, of which the store then keeps only a hash. If it is zero, the store keeps the seed.
+	// Seed is the agent's secret, the same as event.Opened.Recovery. If Seed is set, the store keeps only a hash of it. If Seed
+	// is zero, the store keeps the secret itself.
 	Seed [32]byte
 
-	// Draining means that the agent is about to stop, so no queued work is started.
+	// Draining is true if the agent is about to stop. No queued work is started then.
 	Draining bool
 	// BackoffMax bounds the backoff after a failed call. The default is 5 minutes.
 	BackoffMax time.Duration
@@ -58,10 +59,10 @@ type Config struct {
 	JournalRetention time.Duration
 	// JournalBytes is the size above which the oldest journal lines are deleted. The default is 1 GiB.
 	JournalBytes int64
-	// MemberStoredBytes lowers the result of MemberLimit, unless it is 0.
+	// MemberStoredBytes is an upper bound for the result of MemberLimit. Zero means no such bound.
 	MemberStoredBytes int64
-	// AttestationInterval is the time from a change of a pact's state to the attestation that reports it, and so
-	// the least time between two attestations. If it is 0, the agent emits no attestations.
+	// AttestationInterval is the time from a change of a pact's state to the attestation that reports the change. It is
+	// therefore also the least time between two attestations. If it is 0, the agent emits no attestations.
 	AttestationInterval time.Duration
 }
 
@@ -77,46 +78,54 @@ type System struct {
 	Title        string
 	Capabilities connectors.Capabilities
 	Binding      Binding
-	// Record is the type of the pact's records that the system syncs; "" means the first.
+	// Record is the pact's record type that the system syncs, such as "customer". "" means the pact's first type.
 	Record crdt.Type
-	// Targets names, for each other record type to which the binding maps references, the system that
-	// has those records. Each must be in Config.Systems, with that type of the same pact.
+	// Targets has an entry for each other record type to which the binding maps references. The entry names the system that
+	// syncs that type. For example, a system of orders may refer to a system of customers. Each named system must be in
+	// Config.Systems, and must sync that type in the same pact.
 	Targets map[crdt.Type]string
-	// KeyTargets is like Targets for foreign keys, and may name this system. It lacks the types that are not bound.
+	// KeyTargets is like Targets, but for a table's foreign keys. An entry may name this system itself. Record types that no
+	// system binds are left out.
 	KeyTargets map[crdt.Type]string
-	// Siblings are the systems that sync the same local records as another record type of the pact.
+	// Siblings are the systems that sync the same local records as another record type of the pact. For example, one table may
+	// have both customers and suppliers.
 	Siblings []string
-	// Neighbors are the systems that sync the same local records in other pacts.
+	// Neighbors are the systems that sync the same local records in other pacts, as when one project syncs with two partners.
 	Neighbors []Neighbor
-	// WithinCompany means that the pact has never had a partner, and that its other side is a system of this agent.
+	// WithinCompany is true if the pact has never had a partner, and its other side is a system of this agent.
 	WithinCompany bool
 	Role          Role
-	// Addressees has the words after /escalate that mean this system, in lower case. It has "" if the command alone does.
+	// Addressees lists the words that address this system after the command /escalate, in lower case. It includes "" if the
+	// command without a word addresses this system.
 	Addressees []string
-	// KeepsDeletes means that the deletion of a local record is not sent, whatever the pact allows.
+	// KeepsDeletes is true if the deletion of a local record is never sent, whatever the pact allows.
 	KeepsDeletes bool
-	// RestoresDeletes means that a deleted row is inserted again. It implies KeepsDeletes.
+	// RestoresDeletes is true if the agent inserts a deleted row again. It implies KeepsDeletes.
 	RestoresDeletes bool
-	// RestoresEdits means that a local edit of a field that only receives is undone at once.
+	// RestoresEdits is true if the agent at once undoes a local edit of a field that only receives.
 	RestoresEdits bool
-	// HasReplica means that another system of this agent has RestoresEdits for the same records, and so shows them exactly as they
-	// are here. The defaults of a new record are then sent, and a record that is merged into another counts as deleted.
+	// HasReplica is true if another system of this agent has RestoresEdits for the same records. That replica is to show the
+	// records exactly as they are here. The default values of a new record are then sent, and a record that is merged into
+	// another record counts as deleted.
 	HasReplica bool
-	// LinkOnly means that the agent links records in the system, but never creates one.
+	// LinkOnly is true if the agent links existing records in the system, but never creates a record there.
 	LinkOnly bool
-	// Intake selects the shared records to create. If it is nil, all are, and the system has no peers.
+	// Intake selects the shared records that are created in this system. If it is nil, all shared records are created, and the
+	// system has no Peers.
 	Intake Intake
-	// Peers are the other projects of the system's account that have the same record type of the pact, sorted. A record
-	// is in at most one of a system and its peers. They need not be in Config.Systems.
+	// Peers are the systems for the other projects of the same account that sync the same record type of the pact, sorted. A
+	// shared record is linked either in this system or in one peer, never in several. A peer need not be in Config.Systems.
 	Peers []string
-	// Lineage has the links that the system may adopt. If it is "", the system adopts none.
+	// Lineage identifies the system's place in a sync, regardless of names. The system may adopt the links that an ended sync
+	// has left under the same lineage. If Lineage is "", the system adopts no links.
 	Lineage shadow.Lineage
-	// Source is compared with the traces that other syncs have left on the system's records. HasTraces means that there were some when
-	// the agent started.
-	Source    shadow.Source
+	// Source describes this system's sync. It is compared with the traces that the ended links of other syncs have left on the
+	// system's records, to decide whether their content may be passed on.
+	Source shadow.Source
+	// HasTraces is true if such traces existed when the agent started.
 	HasTraces bool
-	// SchemaPending means that Binding lacks the system's text formats. No record of the
-	// system is read or created until it has them.
+	// SchemaPending is true while Binding does not know the system's text formats. No record of the system is read or created
+	// until the formats are known.
 	SchemaPending bool
 	// Concurrency limits the concurrent reads, writes and lookups. The default is 8.
 	Concurrency int
@@ -125,88 +134,97 @@ type System struct {
 	AmbiguousWait time.Duration
 	// RefusalGrace is how long the hold of a refused write is quiet, because a retry may succeed.
 	RefusalGrace time.Duration
-	// OnInitialSync decides the fields of a record that exists on both sides and has no shadow.
-	// Empty means InitialSyncNewest, except for the rows of a primary key; see links.InitialSyncPolicy.
+	// OnInitialSync decides which values win if a record exists on both sides and has no shadow yet. Empty means
+	// InitialSyncNewest, except for rows that are linked by their primary key; see links.InitialSyncPolicy.
 	OnInitialSync InitialSyncPolicy
-	// OnExisting applies if the record type has no key, and this system and another both had records before they
-	// were bound. It is ChooseAsk, ChooseCopy or ChooseLink. Empty means that the system takes no part in that decision.
+	// OnExisting applies if the record type has no key, and both this system and another system had records before they were
+	// bound. The agent then cannot tell which records are copies of each other. The value is ChooseAsk, ChooseCopy or
+	// ChooseLink. Empty means that the system takes no part in that decision.
 	OnExisting Choice
-	// LinkBy lists the fields that ChooseLink compares. Without any, it compares the numbers of the records.
+	// LinkBy lists the fields by which ChooseLink matches records. If the list is empty, the records' numbers are compared.
 	LinkBy []crdt.Field
 	// OnAutomation applies to the changes that the system's automations make. Empty means AutomationShare.
 	OnAutomation AutomationPolicy
 	// OnDelete applies to records that were deleted elsewhere.
 	OnDelete DeletePolicy
-	// KeepOutOfScope keeps syncing records that leave the binding's match.
+	// KeepOutOfScope is true if a linked record keeps syncing after it has stopped satisfying the binding's match.
 	KeepOutOfScope bool
-	// ChildrenFollow means that a record counts as matching and as requested while its parent is shared, unless the record is
-	// restricted. The binding then maps the field Parent.
+	// ChildrenFollow is true if a record, such as a subtask, is shared along with its parent. While the parent is shared, the
+	// child counts as matching the binding and as requested, unless the child is restricted. The binding then maps the field
+	// Parent.
 	ChildrenFollow bool
-	// ShareNumber publishes the number and URL of every linked record.
+	// ShareNumber is true if the agent publishes the number and URL of every linked record.
 	ShareNumber bool
 	// IntroField is the field of the pact that begins with a [wording.Intro] in a new copy, or "".
 	IntroField crdt.Field
-	// NotesEdits means that a user whose change is held gets a note in the ticket.
+	// NotesEdits is true if a user whose change is held gets a note in the ticket.
 	NotesEdits bool
-	// NotesEnds means that the sync tells its users in their tickets when a counterpart has disappeared, so that no operator needs to.
+	// NotesEnds is true if a ticket gets a note when its counterpart on the other side has disappeared. No operator then needs
+	// to tell the ticket's users.
 	NotesEnds bool
-	// Manual means that a local record is shared only after an event.SyncRequested event.
+	// Manual is true if a local record is shared only after an event.SyncRequested.
 	Manual bool
-	// Commands means that staff may write commands in internal notes.
+	// Commands is true if staff may write commands, such as /escalate, in internal notes.
 	Commands bool
-	// LinkFrom is a local field whose value acts as a /link command, or "". It needs Commands.
+	// LinkFrom names a local field whose value acts as the argument of a /link command, or is "". It requires Commands.
 	LinkFrom string
 	// CommentMark is the word with which staff begin an internal note that is meant for the other side, or "".
 	CommentMark string
-	// Derived has the needs of each derived field. If there is one, Binding is a [Deriver].
+	// Derived lists the fields whose local values an expression computes, each with the shared values that the expression reads.
+	// If Derived is not empty, Binding is a [Deriver].
 	Derived map[crdt.Field]Needs
-	// BackfillBefore excludes records that were last changed earlier, unless a backfill selects
+	// BackfillBefore keeps the records that were last changed before this time from being shared, unless a backfill selects
 	// them.
 	BackfillBefore time.Time
 	// SweepInterval is the time between two sweeps; 0 means DefaultSweepInterval.
 	SweepInterval time.Duration
 	// IdlePoll is the longest time between two polls.
 	IdlePoll time.Duration
-	// WriteOnly means that reads return the agent's own record of its writes, and so prove nothing.
+	// WriteOnly is true if the system cannot really be read. A read then returns the agent's own record of its writes, and so
+	// proves nothing.
 	WriteOnly bool
 	// Filter evaluates the filters of jobs. If it is nil, every record passes.
 	Filter Filter
 	// Excludes reports whether the binding's match is false for every record with these fields, whatever its
 	// other fields are. If it is nil, no record is excluded without a read.
 	Excludes func(fields map[string]value.Value) bool
-	// Brakes has an hourly limit, BrakeOff or BrakeMostRows for each kind, and 0 for the default. A table has no default
-	// limit. Otherwise it is 10,000, or for deletes 5% of the linked records, at least 10 and at most 50.
+	// Brakes has the setting of each kind of brake: an hourly limit, BrakeOff, BrakeMostRows, or 0 for the default. A table has
+	// no default limit. In other systems, the default is 10,000 for creates and changes. For deletes it is 5% of the linked
+	// records, but at least 10 and at most 50.
 	Brakes map[BrakeKind]int
-	// AmongTables means that all other systems in which this site has the records are tables.
+	// AmongTables is true if all other systems in which this site has the records are tables.
 	AmongTables bool
 }
 
-// Role is a system's part in its sync, where that decides what passes to and from its other syncs. It may be "".
+// Role is a system's part in its sync. If the same records are in several syncs, the roles decide what passes from one sync to
+// another. A system may have no role, which is "".
 type Role string
 
 // The roles.
 const (
-	RoleDesk     Role = "desk"     // it escalates tickets to the other side
-	RoleProvider Role = "provider" // the other side is one of its customers
+	RoleDesk     Role = "desk"     // the system escalates tickets to the other side
+	RoleProvider Role = "provider" // the other side is a customer of this site
 	RoleTeam     Role = "team"     // the other side is a desk
-	RoleCustomer Role = "customer" // the other side is its provider
-	RoleUpstream Role = "upstream" // the other side tracks some of its issues
-	RoleTracker  Role = "tracker"  // the other side is its upstream
+	RoleCustomer Role = "customer" // the other side is a provider of this site
+	RoleUpstream Role = "upstream" // the other side tracks some of the system's issues
+	RoleTracker  Role = "tracker"  // the system tracks some of the other side's issues
 )
 
-// Neighbor is a system that syncs the same local records as another one, in another pact. It need not be in Config.Systems.
+// Neighbor describes a system that syncs the same local records as the System that lists it, but in another pact. For example, a
+// Jira project may sync with two partners. A neighbor need not be in Config.Systems.
 type Neighbor struct {
 	System string
 	Pact   crdt.Pact
 	Role   Role
-	// Apart means that it has another project, so that the same key is the same record only after a move.
+	// Apart is true if the neighbor syncs a different project. The same key then names the same record only after a user has
+	// moved the record between the projects.
 	Apart bool
-	// Passes means that what arrives through it may leave through the other system.
+	// Passes is true if content that arrives through the neighbor's sync may leave through the sync of the System that lists it.
 	Passes bool
-	// KeptApart means that the user has chosen that nothing passes between the two syncs.
+	// KeptApart is true if the user has chosen that nothing passes between the two syncs.
 	KeptApart bool
-	// Undecided means that nothing passes only because nobody has allowed it. A value that stays behind for that
-	// reason counts as a difference, like a warehouse's new price that a partner's store does not get.
+	// Undecided is true if nothing passes only because nobody has allowed it yet. A value that stays behind for that reason
+	// counts as a difference. An example is a warehouse's new price that a partner's store does not get.
 	Undecided bool
 }
 
@@ -223,8 +241,8 @@ func (c *Config) SendsDeletes(system string) bool {
 	return !c.Systems[system].KeepsDeletes && c.PactOf(system).MayDelete(c.Site)
 }
 
-// GuardsEdits reports whether an edit of most rows of a table needs approval. By default it does unless the rows sync
-// only with other tables of this site.
+// GuardsEdits reports whether an edit of most rows of a table needs an operator's approval. The system's setting for
+// BrakeChangeOut decides. Without a setting, approval is needed unless the rows sync only with other tables of this site.
 func (c *Config) GuardsEdits(system string) bool {
 	sys, p := c.Systems[system], c.PactOf(system)
 	if setting := sys.Brakes[BrakeChangeOut]; setting != 0 {
@@ -271,19 +289,21 @@ const (
 // Choice is an operator's answer to a question that the agent cannot decide.
 type Choice string
 
-// The choices for two different rows with one primary key, and for existing records without a key.
+// The choices. ChooseMine and ChooseTheirs decide about two differing rows with the same primary key. ChooseCopy and ChooseLink
+// decide about existing records without a key.
 const (
 	ChooseMine   Choice = "mine"   // the rows are the same, and the local values are right
 	ChooseTheirs Choice = "theirs" // the rows are the same, and the pact's values are right
 	ChooseCopy   Choice = "copy"   // the records are different, and each side gets the other's
 	ChooseLink   Choice = "link"   // the records are copies of each other
-	ChooseAsk    Choice = "ask"    // in a binding: open a hold
+	ChooseAsk    Choice = "ask"    // only as a binding's setting: open a hold that asks an operator
 )
 
 // IsSide reports whether c is ChooseMine or ChooseTheirs.
 func (c Choice) IsSide() bool { return c == ChooseMine || c == ChooseTheirs }
 
-// IsLinkable reports whether ChooseLink can compare f, which takes one value that is the same at every site.
+// IsLinkable reports whether ChooseLink can match records by f. That requires a single value that is the same at every site,
+// which rules out references, sets, collections and counters.
 func IsLinkable(f *pact.Field) bool {
 	return len(f.Refs()) == 0 && !f.Type.IsSet() && !f.Type.IsCollection() && f.Type != pact.TypeCounter
 }
@@ -309,7 +329,8 @@ type DeletePolicy struct {
 	IfEmpty []string
 }
 
-// Writes returns those values of Set that must be written to a record with the given fields.
+// Writes returns the values of Set that must be written to a record whose fields are local. It leaves out the values that the
+// record already has, and the IfEmpty fields that are not empty.
 func (p *DeletePolicy) Writes(local map[string]value.Value) map[string]value.Value {
 	writes := map[string]value.Value{}
 	for name, v := range p.Set {
@@ -341,7 +362,8 @@ func (c *Config) PactOf(system string) *pact.Pact {
 // SystemNames returns the names of all systems, in order.
 func (c *Config) SystemNames() []string { return lists.SortedKeys(c.Systems) }
 
-// View returns [pact.Pact.ViewFor] of a pact, or nil if that is not configured.
+// View returns the part of a pact that concerns one record type; see [pact.Pact.ViewFor]. It returns nil if the pact is not
+// configured.
 func (c *Config) View(name crdt.Pact, typ crdt.Type) *pact.Pact {
 	p := c.Pacts[name]
 	if p == nil || len(p.Related) == 0 {
@@ -353,8 +375,8 @@ func (c *Config) View(name crdt.Pact, typ crdt.Type) *pact.Pact {
 // MaxRetryDelay returns BackoffMax or its default.
 func (c *Config) MaxRetryDelay() time.Duration { return positiveOr(c.BackoffMax, 5*time.Minute) }
 
-// MemberLimit returns the bytes that the agent stores for each other member of p. By default it is
-// more than a hub that enforces the pact's limit can cause.
+// MemberLimit returns the most bytes that the agent stores for each other member of p. The default is high enough that it is
+// never reached if the hub enforces the pact's own limit.
 func (c *Config) MemberLimit(p *pact.Pact) int64 {
 	_, limit := p.StorageLimits()
 	limit = quota.Merged(limit)

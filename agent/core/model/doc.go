@@ -5,17 +5,18 @@
 //
 // Within agent, it may import keys/..., store/... and wording.
 //
-// # ShadowDigests
+// # Shadow digests
 //
-// The package defines the value of a record's link register: the local key, and a
-// [ShadowDigest] from which a lost store rebuilds the record's shadow. Package stages writes shadow digests, and packages plan
-// and entries read them.
+// The package defines the value of a record's link register. That value has the local key, and a [ShadowDigest] from which the
+// agent rebuilds the record's shadow after it has lost its store. Package stages writes shadow digests, and packages plan and
+// entries read them.
 //
-// A link register has one of these values, all sealed (encrypted) but the last:
+// A link register has one of the following values. The first two are sealed (encrypted).
 //
 //	[key, flags, bytes]  a [Link] with a shadow digest
-//	[key, flags]         a [Link] without one
+//	[key, flags]         a [Link] without a shadow digest
 //	null                 out of scope; the local key stays in the shadow
 //
-// A follower has [key, followed record, followed system] in place of its key.
+// A follower is a local ticket that only receives the status and the comments of a shared record. Its link register has the list
+// [key, followed record, followed system] in place of the key.
 package model

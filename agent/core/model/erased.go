@@ -3,13 +3,13 @@ package model
 // CopyState is the state of the local copy of an erased record. Its values are stored and published.
 type CopyState uint32
 
-// The states. The report of an agent with several copies has the greatest.
+// The states. If an agent has several copies of an erased record, it reports the greatest of their states.
 const (
-	NoCopy      CopyState = 1 // only in a report
-	CopyDeleted CopyState = 2 // the system no longer returns it
-	CopyKept    CopyState = 3 // an operator has closed its task
-	CopyPending CopyState = 4 // it has yet to be read or deleted
-	CopyTask    CopyState = 5 // it has a hold
+	NoCopy      CopyState = 1 // the agent has no copy; occurs only in a report
+	CopyDeleted CopyState = 2 // the system no longer returns the copy
+	CopyKept    CopyState = 3 // an operator has closed the task and kept the copy
+	CopyPending CopyState = 4 // the agent has yet to read or delete the copy
+	CopyTask    CopyState = 5 // the copy has a hold, which is a task for an operator
 )
 
 // IsOpen reports whether the copy still needs the agent or an operator.

@@ -11,21 +11,28 @@ import (
 
 // Fault is the part of a connector's error that the core needs.
 type Fault struct {
-	Class      connectors.Class // kind of failure, such as throttled or not found
-	Field      string           // local field at fault, "" if unknown
-	Message    string           // truncated, without field values
+	Class   connectors.Class // kind of failure, such as throttled or not found
+	Field   string           // local field at fault, "" if unknown
+	Message string           // truncated, without field values
+	// RetryAfter is how long the system has asked the caller to wait, or 0.
 	RetryAfter time.Duration
-	MergedInto connectors.Key // as in connectors.Error
-	Moved      bool           // as in connectors.Error
-	Taken      bool           // as in connectors.Error
-	KeyTaken   bool           // as in connectors.Error
-	ForeignKey bool           // as in connectors.Error
-	Status     int            // as in connectors.Error
-	// Unsupported is as in connectors.Error.
+	// MergedInto is set if the record was not found because it was merged into the record with this key.
+	MergedInto connectors.Key
+	// Moved is true if the record was not found because it is now outside the scope.
+	Moved bool
+	// Taken is true if a write was refused because another record has a value that must be unique.
+	Taken bool
+	// KeyTaken is true if that value is the key that a create has given. It implies Taken.
+	KeyTaken bool
+	// ForeignKey is true if a write refers to a record that does not exist, or deletes a record that others refer to.
+	ForeignKey bool
+	// Status is the HTTP status, or 0.
+	Status int
+	// Unsupported is true if the record cannot have the value of Field, and no setting or permission would change that.
 	Unsupported bool
-	// Bounced means that an ambiguous write was turned away at once by a system that is down as a whole.
+	// Bounced is true if an ambiguous write was turned away at once by a system that is down as a whole.
 	Bounced bool
-	// TooLarge means that a file exceeds the size limit of its transfer.
+	// TooLarge is true if a file exceeds the size limit of its transfer.
 	TooLarge bool
 }
 
@@ -33,7 +40,8 @@ type Fault struct {
 // Without a field, ClassInvalid means that the system rejected the request instead.
 func (f *Fault) IsInvalidRecord() bool { return f.Class == connectors.ClassInvalid && f.Field != "" }
 
-// IsBlocked reports whether a change of another record may remove the cause of a refused write.
+// IsBlocked reports whether a change of another record may remove the cause of a refused write. For example, an order can be
+// inserted once its customer has arrived.
 func (f *Fault) IsBlocked() bool { return f.Taken || f.ForeignKey }
 
 // IsOutage reports whether f concerns the whole system, and not one call.
@@ -54,10 +62,10 @@ func FaultOf(err error) *Fault {
 	var e *connectors.Error
 	if errors.As(err, &e) {
 		f.Field, f.Message, f.RetryAfter, f.MergedInto = e.Field, e.Message, e.RetryAfter, e.MergedInto
-		if e.Class == connectors.ClassMalformed && e.Op != "" { // it names the record, and no hold does that
+		if e.Class == connectors.ClassMalformed && e.Op != "" { // Op names the record, which no hold would do
 			f.Message = strings.TrimSuffix(e.Op+": "+e.Message, ": ")
 		}
-		if f.Message == "" && e.Class != connectors.ClassNotFound { // the rules have their own words for that
+		if f.Message == "" && e.Class != connectors.ClassNotFound { // the sync rules have their own message for a missing record
 			f.Message = describeBare(e)
 		}
 		f.Moved, f.Status = e.Moved, e.Status

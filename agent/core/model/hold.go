@@ -14,31 +14,34 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Hold is a field, or a whole record if Field is empty, whose syncing is stopped. It blocks nothing
-// else.
+// Hold records that the syncing of a field has stopped, and why. If Field is empty, the hold is about the whole record. A hold
+// blocks nothing else: if a ticket's priority has no mapping, its other fields still sync.
 type Hold struct {
 	System string
 	Record crdt.RecordID
 	Field  crdt.Field
-	Key    connectors.Key // local key, "" if there is none yet
-	// Number is Record.Number of an unlinked record, which has no shadow. See waits.LocalNumber.
+	Key    connectors.Key // the local key, or "" if there is no local record yet
+	// Number is the number that users see, such as "OPS-12". It is set for an unlinked record, which has no shadow to keep the
+	// number. See waits.LocalNumber.
 	Number string
-	// Code is stable, such as "value.unmapped", "system.invalid" or a hub's reason. Message is for
-	// operators and contains no field value.
+	// Code is stable, such as "value.unmapped", "system.invalid" or the reason for which the hub has refused an op.
+	// Message is for operators, and contains no field value.
 	Code, Message string
-	SinceMillis   int64
-	// Outgoing means that a local edit is held. Incoming writes to the field wait too, so that the
-	// edit is not overwritten. Otherwise an incoming version is held until a newer one replaces it.
+	// SinceMillis is when the hold was opened.
+	SinceMillis int64
+	// Outgoing is true if a local edit is held. Incoming writes to the field then wait too, so that they do not overwrite the
+	// edit. Outgoing is false if an incoming version is held, which lasts until a newer version replaces it.
 	Outgoing bool
-	// Quiet means that the hold does not alert when it opens. Unless it [Hold.IsIntended], it is a problem if it lasts.
+	// Quiet is true if the hold does not alert when it opens. A quiet hold that lasts is still a problem, unless
+	// [Hold.IsIntended] is true.
 	Quiet bool
 	// Version is the held incoming version, or this agent's op that the hub refused.
 	Version crdt.OpID
-	// Value is the local value that has no mapping, or ""; see Problem. With a Subject, it is the name
-	// of a file. With CodePersonUnknown, it is the user whom the failed write removed.
+	// Value is usually the local value that has no mapping, or ""; see Problem.Value. If Subject is set, Value is the name of a
+	// file. With CodePersonUnknown, Value is the user whom the failed write has removed.
 	Value string
-	// Subject is the pact's field with withdrawn content, for CodeEntryNotRemoved and CodeEntryKeptElsewhere.
-	// Field is then empty or names a report.
+	// Subject is set only with CodeEntryNotRemoved and CodeEntryKeptElsewhere. It is the pact's field, such as "comments", whose
+	// content was withdrawn. Field is then empty or names a report.
 	Subject crdt.Field
 	// Rival is the other local record with the same natural key, for CodeDuplicateKey.
 	Rival connectors.Key
@@ -58,7 +61,13 @@ func (h *Hold) KeepsDeletedRecord() bool {
 // IsSkippable reports whether an operator may discard the held change.
 func (h *Hold) IsSkippable() bool {
 	_, braked := h.Brake()
-	return h.Field != "" && h.Subject == "" || braked || h.IsRefusedEntry() || h.KeepsDeletedRecord() || h.Code == CodeErased || h.Code == CodeDeletedHere
+	isFieldChange := h.Field != "" && h.Subject == ""
+	return isFieldChange || braked || h.IsRefusedEntry() || h.isAboutDeletion()
+}
+
+// isAboutDeletion reports whether h belongs to a record that was deleted, here or elsewhere, or erased.
+func (h *Hold) isAboutDeletion() bool {
+	return h.KeepsDeletedRecord() || h.Code == CodeErased || h.Code == CodeDeletedHere
 }
 
 // IsRefusedCreate reports whether h holds a record that the system refuses or fails to create.
@@ -81,13 +90,13 @@ func (h *Hold) PactField() crdt.Field {
 	return crdt.Field(name)
 }
 
-// Brake returns the brake that opened a hold. It reports false for other holds.
+// Brake returns the kind of the brake that opened h. It reports false if no brake opened h.
 func (h *Hold) Brake() (BrakeKind, bool) {
 	kind, ok := strings.CutPrefix(h.Code, BrakePrefix)
 	return BrakeKind(kind), ok
 }
 
-// CodeFor returns the code of the holds that offer a choice, or "" if none does.
+// CodeFor returns the code of the holds that offer the choice c, or "" if no hold offers it.
 func CodeFor(c Choice) string {
 	switch {
 	case c.IsSide():
@@ -101,8 +110,8 @@ func CodeFor(c Choice) string {
 // IsConflict reports whether a hold is about a conflict.
 func (h *Hold) IsConflict() bool { return h.Code == CodeConflictAsk || h.Code == CodeConflictMerge }
 
-// unappliedCodes are the holds in which the system or the binding cannot accept a received
-// value. Holds that only wait, such as a brake's, are not among them.
+// unappliedCodes are the codes of the holds in which the system or the binding cannot accept a received value. Holds that only
+// wait, such as the holds of a brake, are not among them.
 var unappliedCodes = []string{
 	CodeInvalid, "system.denied", CodeFailed, "value.no_path", CodeStuck, CodeOverridden,
 	codeUnmapped, "value.type", "value.invalid", "value.expression", "value.size", CodeTooComplex,
@@ -110,7 +119,8 @@ var unappliedCodes = []string{
 
 // IsUnapplied reports whether h holds a received value of a field that the system or the binding cannot accept.
 func (h *Hold) IsUnapplied() bool {
-	return !h.Outgoing && h.Field != "" && !h.Field.IsPart() && (h.Code == CodeUnsupported || !h.Quiet && slices.Contains(unappliedCodes, h.Code))
+	isReceivedField := !h.Outgoing && h.Field != "" && !h.Field.IsPart()
+	return isReceivedField && (h.Code == CodeUnsupported || !h.Quiet && slices.Contains(unappliedCodes, h.Code))
 }
 
 // IsUnappliedEntry reports whether h holds a received entry that the system does not accept.
@@ -118,51 +128,53 @@ func (h *Hold) IsUnappliedEntry() bool {
 	return !h.Quiet && h.IsRefusedEntry() && slices.Contains(unappliedCodes, h.Code)
 }
 
-// Refusal is the retry state of a refused write. It is zero in all other holds. Times are Unix
-// milliseconds.
+// Refusal is the retry state of a write that the system has refused. The agent retries such a write by itself. Refusal is zero
+// in all other holds. Times are Unix milliseconds.
 type Refusal struct {
-	Group string // the kind of write; see package waits
-	// Parent is the record that was written. It is Hold.Record, except for an entry.
+	// Group names the refusals of the same kind, such as all denied comments. Package waits retries them one at a time.
+	Group string
+	// Parent is the record that was written. It usually equals Hold.Record. For an entry, it is the record that has the entry.
 	Parent crdt.RecordID
-	// FirstMillis and LastMillis are the first and the latest refusal of this version.
+	// FirstMillis and LastMillis are the times of the first and the latest refusal of this version.
 	FirstMillis, LastMillis int64
 	// AlertMillis is when the quiet hold starts to alert, or 0.
 	AlertMillis int64
-	// RetryMillis is when the hold is retried regardless of its group, or 0.
+	// RetryMillis is when the write is retried without waiting for its turn in the group, or 0.
 	RetryMillis int64
 	// Retries counts the refusals since the hold began to alert.
 	Retries uint64
-	// Due means that the hold no longer blocks the write.
+	// Due is true if the write is to be retried now. The hold stays open, but no longer blocks the write.
 	Due bool
 }
 
 // RefusalCause describes a refused write for waits.Refuse.
 type RefusalCause struct {
-	// Parent is as in Refusal.
+	// Parent is the record that was written. For an entry, it is the record that has the entry.
 	Parent crdt.RecordID
 	// Subject is the pact's field or the collection that was written, or "" for a create.
 	Subject string
-	// Denied means that the system refused the account and not the content. That often ends within seconds.
+	// Denied is true if the system has refused the account and not the content. Such a refusal often ends within seconds.
 	Denied bool
-	// Blocked means that a change of another record may remove the cause; see Fault.IsBlocked.
+	// Blocked is true if a change of another record may remove the cause; see Fault.IsBlocked.
 	Blocked bool
-	// NotBeforeMillis is the earliest retry of a write that may still take effect, with CodeFailed.
+	// NotBeforeMillis is the earliest time at which to retry a failed write that may still take effect. It is used with
+	// CodeFailed.
 	NotBeforeMillis int64
 	// Urgent makes the hold alert at once.
 	Urgent bool
-	// Unverified means that the write had other fields, so the system may have named the wrong one.
+	// Unverified is true if the write had further fields, so that the system may have blamed the wrong field.
 	Unverified bool
 }
 
 // IsRefusal reports whether the agent retries the held write by itself.
 func (h *Hold) IsRefusal() bool { return h.Refusal.Group != "" }
 
-// Cause identifies what a hold shares with those that the same action fixes: the system, code, field and
-// direction, and for a refused write the system's reason. The holds of a cause are one item wherever
-// holds are listed, counted or reported.
+// Cause returns an ID that is the same for all holds that one action would fix, such as adding a missing mapping. It is a hash
+// of the system, the code, the field and the direction. For a refused write it also covers the system's reason, without the
+// particulars of the record. The holds of one cause are a single item wherever holds are listed, counted or reported.
 func (h *Hold) Cause() string {
 	reason := ""
-	if h.HasVendorReason() { // any other code is the reason
+	if h.HasVendorReason() { // for other holds, the code says it all
 		reason = strings.Join(strings.Fields(particulars.ReplaceAllString(h.Message, " ")), " ")
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t %q", h.System, h.Code, h.CauseField(), h.Outgoing, reason))
@@ -178,7 +190,8 @@ func (h *Hold) HasVendorReason() bool {
 // digit or an @, such as numbers, IDs, times and addresses.
 var particulars = regexp.MustCompile(`"[^"]*"|“[^”]*”|\B'[^']*'\B|\S*[\d@]\S*`)
 
-// CauseField is PactField, except that a brake is one cause whichever fields it holds.
+// CauseField returns the field that counts for [Hold.Cause]. That is PactField, or "" for a brake, because all holds of a brake
+// have one cause.
 func (h *Hold) CauseField() crdt.Field {
 	if _, braked := h.Brake(); braked {
 		return ""
@@ -186,8 +199,8 @@ func (h *Hold) CauseField() crdt.Field {
 	return h.PactField()
 }
 
-// reason returns the reason for a difference that h causes, unless an operator has resolved h. A quiet hold is intended
-// only if it is listed here with the setting that causes it.
+// reason returns how a verification classifies the difference that h causes, as long as no operator has resolved h. A quiet hold
+// counts as intended only if its code is listed here. The comments name the settings that cause those holds.
 func (h *Hold) reason() verified.Reason {
 	if h.Code == CodeUnsupported {
 		return verified.Unsupported
@@ -196,11 +209,13 @@ func (h *Hold) reason() verified.Reason {
 		return verified.Held
 	}
 	switch h.Code {
-	case codeUnmapped, CodePersonUnknown: // unmapped: keep
+	case codeUnmapped, CodePersonUnknown: // the setting "unmapped: keep"
 		return verified.Kept
-	case CodeFileSize, CodeFileLoose, CodeRestricted, CodeEntryInternal, CodeOtherPact: // max, all_files, share_restricted, receive_as, pass_through
+	case CodeFileSize, CodeFileLoose, CodeRestricted, CodeEntryInternal, CodeOtherPact:
+		// The settings are, in this order: max, all_files, share_restricted, receive_as and pass_through.
 		return verified.Excluded
-	case CodeRefUnresolved: // match or accept; a target that should be there is a difference of its own
+	case CodeRefUnresolved:
+		// The setting is match or accept. If the reference's target should be there, it is reported as a difference of its own.
 		return verified.Excluded
 	case CodeNotFound, CodeMissingElsewhere, CodeDeletedHere: // the record was moved out of a system's scope, or is a deleted ticket
 		return verified.OutOfScope
@@ -210,7 +225,8 @@ func (h *Hold) reason() verified.Reason {
 	return verified.Held
 }
 
-// IsIntended reports whether h only records the effect of a setting. Any other hold keeps a change from arriving.
+// IsIntended reports whether h only records the effect of a setting, such as a file that exceeds the size limit that the user
+// has chosen. Any other hold keeps a change from arriving that should arrive.
 func (h *Hold) IsIntended() bool { return h.reason().Outcome() == verified.Intended }
 
 // IsWait reports whether h is expected to end by itself.
@@ -232,8 +248,10 @@ func (h *Hold) IsAboutPartner() bool {
 	return h.Code == CodeMergedElsewhere || h.Code == CodeMissingElsewhere || h.Code == CodeEntryKeptElsewhere
 }
 
-// Blocks reports whether h prevents writing the version op. An unresolved incoming reference is retried at every
-// read, and a refused write when that is due, unless an operator has skipped it.
+// Blocks reports whether h prevents writing the incoming version op. skipped is true if an operator has skipped h.
+//
+// An outgoing hold blocks every version, and an incoming hold blocks only the version that it holds. An unresolved reference and
+// a refused write that is due are tried again, unless h was skipped. CodePersonUnknown never blocks.
 func (h *Hold) Blocks(op crdt.OpID, skipped bool) bool {
 	switch {
 	case h.Code == CodePersonUnknown:
@@ -241,10 +259,12 @@ func (h *Hold) Blocks(op crdt.OpID, skipped bool) bool {
 	case h.Outgoing:
 		return true
 	}
-	return h.Version == op && (skipped || h.Code != CodeRefUnresolved && !h.Refusal.Due)
+	mayRetry := h.Code == CodeRefUnresolved || h.Refusal.Due
+	return h.Version == op && (skipped || !mayRetry)
 }
 
-// Explain returns d with the reason that h gives for it. decision is the last one on its field.
+// Explain returns the difference d with the code, message and reason that h gives for it. decision is the last decision on the
+// field of h. The difference counts as accepted if an operator has skipped h, or has acknowledged a cause that may be permanent.
 func (h *Hold) Explain(d verified.Difference, decision Decision) verified.Difference {
 	d.Code, d.Message, d.Outgoing, d.Reason = h.Code, h.Message, h.Outgoing, h.reason()
 	if decision.Resolves(h) && (decision.Kind == Skipped || h.isFinal()) {
@@ -253,7 +273,8 @@ func (h *Hold) Explain(d verified.Difference, decision Decision) verified.Differ
 	return d
 }
 
-// MayRelease reports whether h is a refusal that is not due already, and need not wait for the effect of its last attempt.
+// MayRelease reports whether h holds a refused write that may be made due now. It reports false if the write is already due. It
+// also reports false before the retry time of a failed write, whose last attempt may still take effect.
 func (h *Hold) MayRelease(nowMillis int64) bool {
 	return h.IsRefusal() && !h.Refusal.Due && (h.Code != CodeFailed || h.Refusal.RetryMillis <= nowMillis)
 }

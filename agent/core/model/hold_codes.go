@@ -10,34 +10,34 @@ const (
 	CodeCreateRefused     = "create.refused"           // the system rejected the create
 	CodeLinkUnreadable    = "link.unreadable"          // the store cannot tell which local record the link names
 	CodeLinkOtherAgent    = "link.other_agent"         // another agent of the site uses the system's name
-	CodeLinkUncertain     = "link.uncertain"           // a local record out of scope may be the result of its create
+	CodeLinkUncertain     = "link.uncertain"           // a local record out of scope may be the result of the agent's create
 	CodeMatchFailed       = "match.failed"             // the binding's match cannot be evaluated, so nothing is sent or written
-	CodeOtherPact         = "record.other_pact"
-	CodeAcceptFailed      = "accept.failed"          // the binding's accept or a route cannot be evaluated, so the record is not created
-	CodeRecordOversize    = "record.oversize"        // its changes exceed one transaction
-	CodeRecordInvalid     = "record.invalid"         // its stored content is malformed, or the system fails to return it
-	CodeRecordBug         = "record.bug"             // a rule has asked for a fact that was not loaded
-	CodeRestricted        = "record.restricted"      // paused in both directions while it is restricted
-	CodeReplaced          = "record.replaced"        // its key belongs to another record now
-	CodeKeyReused         = "record.key_reused"      // its key may name another record; a release declares it the same
-	CodeMaybeMoved        = "record.maybe_moved"     // quiet: its delete waits for a listing that may show a move
-	CodeMerged            = "record.merged"          // a merge source, in a system that has the merge target too
-	CodeRefWaiting        = "ref.waiting"            // it is shared or created after a record that it refers to
-	CodeReferenced        = "record.referenced"      // its delete waits or was rejected because of references to it, and is retried
-	CodeDuplicateKey      = "key.duplicate"          // another record has the same natural key
-	CodeKeyCollision      = "key.collision"          // another site has a different row with the same primary key
-	CodeExisting          = "initial_sync.existing"  // of a system: it and another both have existing records, and no key
-	CodeExistingUnmatched = "initial_sync.unmatched" // an existing record cannot be matched with one local record
-	CodeKeyOutOfScope     = "key.out_of_scope"       // the local record with this natural key is out of scope
+	CodeOtherPact         = "record.other_pact"        // the record is not shared, because it belongs to another pact
+	CodeAcceptFailed      = "accept.failed"            // the binding's accept or a route cannot be evaluated, so the record is not created
+	CodeRecordOversize    = "record.oversize"          // the record's changes exceed one transaction
+	CodeRecordInvalid     = "record.invalid"           // the stored record is malformed, or the system fails to return it
+	CodeRecordBug         = "record.bug"               // a rule has asked for a fact that was not loaded
+	CodeRestricted        = "record.restricted"        // the record is restricted, and syncs in neither direction
+	CodeReplaced          = "record.replaced"          // the local key now belongs to another record
+	CodeKeyReused         = "record.key_reused"        // the key may name another record; a release declares it the same
+	CodeMaybeMoved        = "record.maybe_moved"       // quiet: the delete waits for a listing that may show a move
+	CodeMerged            = "record.merged"            // the record was merged into another record that the system has too
+	CodeRefWaiting        = "ref.waiting"              // the record waits until a record that it refers to is shared or created
+	CodeReferenced        = "record.referenced"        // other records refer to the record, so its delete is retried later
+	CodeDuplicateKey      = "key.duplicate"            // another record has the same natural key
+	CodeKeyCollision      = "key.collision"            // another site has a different row with the same primary key
+	CodeExisting          = "initial_sync.existing"    // this system and another both have existing records, and no key
+	CodeExistingUnmatched = "initial_sync.unmatched"   // an existing shared record does not match exactly one local record
+	CodeKeyOutOfScope     = "key.out_of_scope"         // the local record with this natural key is out of scope
 )
 
-// Codes of the holds of an absent record, which its system no longer returns. The agent reports the
-// absence in a crdt.AbsenceField, and the other systems open a hold under that name. It blocks
-// nothing: edits still go to the hub, and are written when the record is back.
+// Codes of the holds of an absent record, which is a record that its system no longer returns. The agent reports the absence in
+// a register, crdt.AbsenceField. Each other system then opens a hold whose field is the name of that register. Such a hold
+// blocks nothing: edits still go to the hub, and are written when the record is back.
 const (
-	CodeMergedHere       = "record.merged_here"       // this system merged it into another record
-	CodeMergedElsewhere  = "record.merged_elsewhere"  // another system merged it into another record
-	CodeMissingElsewhere = "record.missing_elsewhere" // another system no longer returns it
+	CodeMergedHere       = "record.merged_here"       // this system has merged the record into another record
+	CodeMergedElsewhere  = "record.merged_elsewhere"  // another system has merged the record into another record
+	CodeMissingElsewhere = "record.missing_elsewhere" // another system no longer returns the record
 )
 
 // Codes of the holds of fields.
@@ -56,7 +56,7 @@ const (
 	CodeSetOversize      = "set.oversize"       // the set exceeds its size limit
 	CodeRefUnresolved    = "ref.unresolved"     // the target is not shared, or has no local record
 	CodeRefOverwritten   = "ref.overwritten"    // the agent overwrote an unresolved local reference; blocks nothing
-	CodeUnrecognized     = "write.unrecognized" // a change that is either a late write or a user's
+	CodeUnrecognized     = "write.unrecognized" // a change may be either a late write of the agent or a user's edit
 	CodeFailed           = "system.failed"      // the system keeps failing on the value, the entry or the create
 	codeUnmapped         = "value.unmapped"     // the binding has no mapping for the value
 	CodeTooComplex       = "value.too_complex"  // the text exceeds the limits of conversion
@@ -77,13 +77,13 @@ const (
 	CodeFileSize               = "attachment.size"          // an attachment is larger than the binding allows
 )
 
-// Codes of the holds that late writes cause.
+// Codes of the holds that late writes cause. A write is late if it takes effect after the agent has given up waiting for it.
 const (
 	CodeDuplicate = "write.duplicate" // a duplicate that the agent caused and cannot delete
 )
 
-// CodeKeyMissing is the code of a value whose encryption key has not arrived. A received value is not held for that,
-// because it is processed again when its key arrives.
+// CodeKeyMissing is the code of a value whose encryption key has not arrived. A received value gets no hold for this reason,
+// because the value is processed again when the key arrives.
 const CodeKeyMissing = "key.missing"
 
 // Codes of received values that cannot be opened although their key is there.

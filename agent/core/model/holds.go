@@ -12,14 +12,20 @@ import (
 // Holds has the holds of one record or entry in a system, and the decisions on them. Its methods return changed
 // copies, so a value may be shared.
 type Holds struct {
-	Open      []*Hold    // sorted by field
-	Decisions []Decision // likewise; one may precede or outlast its hold
-	Approvals []Decision // likewise; they are apart, because the approved change may get another hold
-	// Watched means that the record has had a refused write. State then identifies its content after the last attempt, or
-	// is "" until it is read.
+	// Open has the open holds, sorted by field.
+	Open []*Hold
+	// Decisions has the last decision on each field, except for approvals, sorted by field. A decision may exist before its hold
+	// opens, or after the hold has closed.
+	Decisions []Decision
+	// Approvals has the unused approvals, sorted by field. They are kept apart from Decisions, because an approved change may
+	// get another hold, which needs its own decision.
+	Approvals []Decision
+	// Watched is true if the record has had a refused write. The write is retried when the record changes.
 	Watched bool
-	State   string
-	Search  *agentv1.CreateSearch // nil unless a refused create is being tried with fewer fields
+	// State identifies the content of a watched record after the last attempt to write it. It is "" until the record is read.
+	State string
+	// Search is the progress of finding the fields without which the system accepts a refused create. It is usually nil.
+	Search *agentv1.CreateSearch
 }
 
 // Decision is the last decision on the hold of a field. It applies only to the code and version that the hold had.
@@ -29,10 +35,11 @@ type Decision struct {
 	Code     string
 	Version  crdt.OpID
 	AtMillis int64
-	// SinceMillis is when a released hold was opened, and Choice the answer to its question, if it had one.
+	// SinceMillis is when the hold was opened, if the decision has released the hold.
 	SinceMillis int64
-	Choice      Choice
-	By, Reason  string
+	// Choice is the operator's answer, if the hold asked a question.
+	Choice     Choice
+	By, Reason string
 }
 
 // DecisionKind is what was decided about a hold.
@@ -45,7 +52,7 @@ const (
 	Skipped                   // the held change is discarded
 	Retried                   // the hold was closed, and opens again if its cause remains
 	Approved                  // the hold was closed, and the change passes the brake or the doubt that held it
-	Used                      // ends an approval, and is not stored
+	Used                      // passed to WithDecision to remove an approval; never stored
 )
 
 // Resolves reports whether d has acknowledged or skipped h.
@@ -86,7 +93,7 @@ func (s Holds) Hold(f crdt.Field) (h Hold, held bool) {
 	return h, false
 }
 
-// Decision returns the last decision on the hold of a field other than an approval, or zero.
+// Decision returns the last decision on the hold of a field, or zero. Approvals are left out; see [Holds.Approval].
 func (s Holds) Decision(f crdt.Field) Decision { return decisionOn(s.Decisions, f) }
 
 // Approval returns the unused approval of a change of a field, or zero.
@@ -97,29 +104,34 @@ func (s Holds) IsEmpty() bool {
 	return len(s.Open)+len(s.Decisions)+len(s.Approvals) == 0 && !s.Watched && s.Search == nil
 }
 
-// retryWindow is how long after a retry the same hold counts as having stayed open.
+// retryWindow is the time after a retry within which a hold that opens again counts as having stayed open.
 const retryWindow = time.Hour
 
 // ForgottenMillis returns when a decision of the kind Retried has no more effect.
 func (d Decision) ForgottenMillis() int64 { return d.AtMillis + retryWindow.Milliseconds() }
 
-// OpeningTime returns the SinceMillis that h gets if it is opened now. A hold with the same code keeps its time, also across a retry.
+// OpeningTime returns the SinceMillis that h gets if it is opened now. That is usually nowMillis. If h replaces a hold with the
+// same code, h keeps the time of that hold. It also keeps the time if a retry has closed that hold within retryWindow.
 func (s Holds) OpeningTime(h *Hold, nowMillis int64) int64 {
 	if old, held := s.Hold(h.Field); held && old.Code == h.Code {
 		return old.SinceMillis
 	}
-	// A retry may give an outgoing edit a new version.
-	if d := cmp.Or(s.Decision(h.Field), s.Approval(h.Field)); d.SinceMillis != 0 && d.Code == h.Code && (h.Outgoing || d.Version == h.Version) && nowMillis <= d.ForgottenMillis() {
+	d := cmp.Or(s.Decision(h.Field), s.Approval(h.Field))
+	// The version of an outgoing edit is not compared, because a retry may give the edit a new version.
+	isSameHold := d.Code == h.Code && (h.Outgoing || d.Version == h.Version)
+	if d.SinceMillis != 0 && isSameHold && nowMillis <= d.ForgottenMillis() {
 		return d.SinceMillis
 	}
 	return nowMillis
 }
 
-// With returns s with h in place of any hold on its field. A decision on another code or version ends, but no approval.
+// With returns s with h in place of any hold on the same field. It removes a Retried decision on that field. It removes an
+// acknowledgment or a skip if h replaces a hold with another code or version. An approval stays.
 func (s Holds) With(h Hold, nowMillis int64) Holds {
 	h.SinceMillis = s.OpeningTime(&h, nowMillis)
 	i, held := s.findHold(h.Field)
-	if d := s.Decision(h.Field); d.Kind == Retried || d.isResolution() && held && (s.Open[i].Code != h.Code || s.Open[i].Version != h.Version) {
+	replacesOther := held && (s.Open[i].Code != h.Code || s.Open[i].Version != h.Version)
+	if d := s.Decision(h.Field); d.Kind == Retried || d.isResolution() && replacesOther {
 		s = s.WithDecision(Decision{Field: h.Field})
 	}
 	if s.Open = slices.Clone(s.Open); held {
@@ -130,7 +142,7 @@ func (s Holds) With(h Hold, nowMillis int64) Holds {
 	return s
 }
 
-// Without returns s without the hold of a field, and without an acknowledgment or a skip of that.
+// Without returns s without the hold of a field. An acknowledgment or a skip of that hold is removed too.
 func (s Holds) Without(f crdt.Field) Holds {
 	i, held := s.findHold(f)
 	if !held {
@@ -142,7 +154,8 @@ func (s Holds) Without(f crdt.Field) Holds {
 	return s
 }
 
-// WithDecision returns s with d in place of the last decision or approval on its field. The kinds Undecided and Used remove that.
+// WithDecision returns s with d in place of the last decision on the field of d. If d is an approval, it replaces the last
+// approval instead. The kind Undecided only removes the last decision, and the kind Used only removes the approval.
 func (s Holds) WithDecision(d Decision) Holds {
 	all := &s.Decisions
 	if d.Kind == Approved || d.Kind == Used {
@@ -158,22 +171,27 @@ func (s Holds) WithDecision(d Decision) Holds {
 	return s
 }
 
-// Release returns the decision to close h and try its change again. That approves the change if a brake, or a doubt that only an
-// operator can settle, has held it. The holds whose time decides something start anew.
+// Release returns the decision to close h and to try its change again. The decision is usually Retried. It is Approved if a
+// retry alone would only find the same obstacle: a brake other than BrakeSyncLoop, or a doubt that only an operator can settle.
+//
+// If the hold opens again, it usually keeps its opening time. The holds of brakes and CodeMaybeMoved start anew, because their
+// opening time decides what happens to them.
 func (h *Hold) Release(nowMillis int64) Decision {
 	d := Decision{Field: h.Field, Kind: Retried, Code: h.Code, Version: h.Version, AtMillis: nowMillis}
 	kind, braked := h.Brake()
 	if !braked && h.Code != CodeMaybeMoved {
 		d.SinceMillis = h.SinceMillis
 	}
-	if braked && kind != BrakeSyncLoop || h.Outgoing && (h.Code == CodeLinkUnreadable || h.Code == CodeUnrecognized || h.Code == CodeEntryFromUnshared) {
+	isDoubtfulEdit := h.Outgoing && (h.Code == CodeLinkUnreadable || h.Code == CodeUnrecognized || h.Code == CodeEntryFromUnshared)
+	if braked && kind != BrakeSyncLoop || isDoubtfulEdit {
 		d.Kind = Approved
 	}
 	return d
 }
 
-// Braking returns whether the change that h describes, which has the code of a brake, is still held by that, or else whether it is to be
-// counted now. Neither is so if an operator has approved it, or if its first attempt was counted.
+// Braking tells how a brake is to treat a change. h is the hold that the brake would open for the change. held is true if that
+// brake already holds this version. counts is true if the change is new, and so counts against the brake's limit. Both are false
+// if an operator has approved the change, or if it is the retry of a refused write, whose first attempt was counted.
 func (s Holds) Braking(h *Hold) (held, counts bool) {
 	old, _ := s.Hold(h.Field)
 	if s.Approval(h.Field).Approves(h) {

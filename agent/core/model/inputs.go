@@ -6,28 +6,33 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Needs names the shared values that an expression reads besides its own.
+// Needs names the shared values that the expression of a derived field reads, besides the value of the field itself.
 type Needs struct {
+	// Record lists the fields that are read from the same record.
 	Record []crdt.Field
-	// Refs lists references, and Linked the fields that are read from their targets.
+	// Refs lists the reference fields that the expression follows, such as an order's customer. Linked lists the fields that it
+	// reads from the referenced records, such as the customer's name.
 	Refs, Linked []crdt.Field
 }
 
-// Inputs has the values for some [Needs]. A missing one counts as empty.
+// Inputs has the values that a [Needs] names. A missing value counts as empty.
 type Inputs struct {
+	// Record has the values of the same record.
 	Record map[crdt.Field]value.Value
-	// Linked has a map of fields for a reference, and a list of such maps for a set. Targets has the linked records of
-	// the same type, whose edits change the result at once. Any other edit shows when the record itself next syncs.
-	Linked  map[crdt.Field]value.Value
+	// Linked has, for each reference field, a map with the fields of the referenced record. For a set of references it has a
+	// list of such maps.
+	Linked map[crdt.Field]value.Value
+	// Targets lists the referenced records that have the same type as the referring record. An edit of such a target changes the
+	// derived value at once. An edit of any other target shows only when the referring record next syncs.
 	Targets []crdt.RecordID
 	// Problem is set if a value cannot be read.
 	Problem *Problem
 }
 
-// Deriver is a Binding with derived fields, which are only received, and whose local values an expression computes.
-// Get does not reverse that: its results can be compared with each other, but not with the pact's value.
+// Deriver is a Binding with derived fields. A derived field is only received, and an expression computes its local value. Get
+// does not reverse the expression. So the results of Get can be compared with each other, but not with the pact's value.
 type Deriver interface {
-	// Derive is Put for a derived field. Put itself takes all inputs for empty.
+	// Derive is like Put for a derived field, with the inputs of its expression. Put treats all inputs as empty.
 	Derive(f crdt.Field, v value.Value, in Inputs, local map[string]value.Value) (Tuple, *Problem)
 }
 

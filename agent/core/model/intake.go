@@ -11,35 +11,40 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file decides where a shared record is created, and names the other side of a sync for users. A binding may spread
+// incoming records over several projects by routes. Each of those projects is a system of its own, and they are each other's
+// peers.
+
 // Intake decides whether a shared record is created in a system. Its methods are pure.
 type Intake interface {
 	// Fields returns the pact's fields that Place needs. It is empty if the result is the same for all records.
 	Fields() []crdt.Field
-	// Place decides about a record. shared has each of Fields, with null for an empty one. origin is the site
-	// that shared the record.
+	// Place decides whether the system wants a record. shared has a value for each of Fields, which is null if the field is
+	// empty. origin is the site that shared the record.
 	Place(shared map[crdt.Field]value.Value, origin crdt.Site) (Placement, *Problem)
 }
 
 // Placement is the decision of an [Intake].
 type Placement struct {
 	Interest Interest
-	// Set has local values for the create. They replace those of Binding.OnCreate.
+	// Set has local values for the create. They override the values from Binding.OnCreate.
 	Set map[string]value.Value
 }
 
-// Interest is how much a system wants a record. Of several peers, the one with the highest gets it.
+// Interest is how much a system wants a record. Among several peers, the peer with the highest interest gets the record.
 type Interest uint8
 
-// The levels of interest. A record with one of the first two is not created.
+// The levels of interest. A record is not created in a system whose interest is Declined or Elsewhere.
 const (
 	Declined  Interest = iota // the binding does not accept the record
 	Elsewhere                 // the record belongs in a peer
 	Tolerated                 // the binding has no condition
-	Matching                  // it has none, but the copy would satisfy its match
-	Requested                 // its condition is true
+	Matching                  // the binding has no condition, but the copy would satisfy its match
+	Requested                 // the binding has a condition, and the record satisfies it
 )
 
-// RouteSeparator is in the name of a route's system, between the name of the binding's own system and the scope.
+// RouteSeparator separates the two parts of the name of a route's system: the name of the binding's own system, and the route's
+// scope.
 const RouteSeparator = "--"
 
 // UnnamedSite is the site of "entente up" without --site. The word means nothing to the users of a ticket, so they are
@@ -59,8 +64,8 @@ func (c *Config) SideOf(site crdt.Site, system, title string) wording.Side {
 	return wording.System(cmp.Or(title, wording.Title(name)))
 }
 
-// OtherSides names the sides with which a system is synced: the other members of its pact or, without any, the agent's
-// other systems in it.
+// OtherSides names the sides with which a system is synced. These are the other members of the system's pact. If the pact has no
+// other members, they are the agent's other systems with the same record type in the pact, except for the system's peers.
 func (c *Config) OtherSides(system string) (sides []wording.Side) {
 	p := c.PactOf(system)
 	for _, site := range p.Members {
@@ -73,14 +78,16 @@ func (c *Config) OtherSides(system string) (sides []wording.Side) {
 	}
 	for _, name := range c.SystemNames() {
 		other := c.PactOf(name)
-		if name != system && other != nil && other.Name == p.Name && other.Record == p.Record && !slices.Contains(c.Systems[system].Peers, name) {
+		hasSameRecords := other != nil && other.Name == p.Name && other.Record == p.Record
+		if name != system && hasSameRecords && !slices.Contains(c.Systems[system].Peers, name) {
 			sides = lists.Add(sides, c.SideOf(c.Site, name, ""))
 		}
 	}
 	return sides
 }
 
-// SameBinding reports whether two names are those of systems that one binding covers or has covered.
+// SameBinding reports whether one binding covers, or has covered, the systems named a and b. That is so if the names are equal
+// up to a RouteSeparator.
 func SameBinding(a, b string) bool {
 	a, _, _ = strings.Cut(a, RouteSeparator)
 	b, _, _ = strings.Cut(b, RouteSeparator)

@@ -12,6 +12,7 @@ import (
 // or an attachment to transfer.
 type Item struct {
 	Kind byte
+	// Name is the local key, the bytes of the record ID, or the encoded identity of an attachment, depending on Kind.
 	Name string
 }
 
@@ -61,7 +62,7 @@ func ParseItem(s string) (Item, error) {
 	return Item{}, fmt.Errorf("%w: invalid work item", table.ErrCorrupt)
 }
 
-// WorkCause is the reason why an item is queued, if there is only one.
+// WorkCause is the reason why an item is queued. An item that is queued for several reasons has CauseOther.
 type WorkCause uint64
 
 // Values of WorkCause.
@@ -70,12 +71,13 @@ const (
 	CauseListing                  // a listing carried the record
 	CauseSweep                    // a sweep checks the record
 	CauseHint                     // a webhook named the key, which may be outside the system's scope
-	CauseParked                   // a fresh item of the backlog waits in the live lane until it is due
+	CauseParked                   // a recent record of the backlog waits in the live lane until it is due; see waits.Unpark
 	CauseFeed                     // the feed has new values of a linked record's scalar fields
 	CauseJob                      // a job reads the record
 )
 
-// Next returns the cause of a read that repeats one with cause c. Only CauseHint and CauseJob are kept.
+// Next returns the cause for repeating a read that had the cause c. CauseHint and CauseJob are kept, and any other cause becomes
+// CauseOther.
 func (c WorkCause) Next() WorkCause {
 	if c == CauseHint || c == CauseJob {
 		return c

@@ -31,7 +31,7 @@ const (
 // The settings of a brake other than an hourly limit; see System.Brakes.
 const (
 	BrakeOff      = -1 // the brake stops nothing
-	BrakeMostRows = -2 // BrakeChangeOut stops an edit of most rows of a table, whatever that syncs with
+	BrakeMostRows = -2 // BrakeChangeOut stops an edit of most rows of a table, even if the table syncs only with this site's tables
 )
 
 // BrakeKinds returns all kinds.

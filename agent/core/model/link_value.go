@@ -14,17 +14,18 @@ import (
 // shadowDigestVersion is the format of shadow digests.
 const shadowDigestVersion = 1
 
-// Link is the value of a link register without its shadow digest.
+// Link is the value of a link register without its shadow digest. The package comment shows the encoding.
 type Link struct {
-	// Key is "" if there is no local record. Unlike Unlinked, that does not prevent a new link.
+	// Key is the local key, or "" if there is no local record. Unlike Unlinked, an empty key does not prevent a new link.
 	Key connectors.Key
-	// Unlinked means that the link has ended, and is not made again automatically.
+	// Unlinked is true if the link has ended, and is not made again automatically.
 	Unlinked bool
-	// Merged means that a merge has ended it, so that undoing the merge restores it.
+	// Merged is true if a merge has ended the link. Undoing the merge restores the link.
 	Merged bool
-	// Exempt is shadow.Record.Exempt.
+	// Exempt is true if the record syncs although it does not match the binding, because the agent created it or an operator
+	// linked it.
 	Exempt bool
-	// Follows is shadow.Record.Follows.
+	// Follows is set if the local record is a follower, which only receives the status and the comments of a shared record.
 	Follows shadow.Followed
 }
 
@@ -49,7 +50,7 @@ func (l Link) Value() value.Value {
 	return value.List(key, value.Int(bits))
 }
 
-// ParseLink returns the Link in the decrypted value of a link register, or zero if it has none.
+// ParseLink returns the Link in the decrypted value of a link register. It returns zero if the value has no link.
 func ParseLink(v value.Value) Link {
 	if v.Kind() != value.KindList || v.Len() < 2 {
 		return Link{}
@@ -84,8 +85,8 @@ func (c *ShadowDigest) LinkValue(l Link) value.Value {
 	return value.List(bare.At(0), bare.At(1), value.Bytes(encoded))
 }
 
-// DecodeShadowDigest returns the shadow digest in the value of a link register. It is empty if
-// there is none that this program can read.
+// DecodeShadowDigest returns the shadow digest in the decrypted value of a link register. The result is empty if the value has
+// no shadow digest, or has a format that this program cannot read.
 func DecodeShadowDigest(link value.Value) *ShadowDigest {
 	if link.Kind() != value.KindList || link.Len() != 3 {
 		return &ShadowDigest{}
@@ -112,14 +113,14 @@ func IsNullLink(keys *keyring.Keyring, r *crdt.Register) bool {
 	return !r.IsZero() && err == nil && v.IsNull()
 }
 
-// IsShadowDigestOp reports whether an op only replaces a shadow digest. Other sites cannot
-// open its value, so it carries a mark.
+// IsShadowDigestOp reports whether an op only replaces a shadow digest. Other sites cannot decrypt the op's value, so the op
+// says this in its unencrypted Evidence.
 func IsShadowDigestOp(op *crdt.Op) bool {
 	return op.Evidence.Class == crdt.EvidenceShadowDigest && op.Key.Field.IsPrivate()
 }
 
-// IsBookkeeping reports whether an op stays out of the journal and of plans, because it is no event of
-// its own for a user.
+// IsBookkeeping reports whether an op means nothing to a user, such as a new shadow digest or an attestation. Such ops stay out
+// of the journal and out of plans.
 func IsBookkeeping(op *crdt.Op) bool {
 	f := op.Key.Field
 	return f.Reserved() && (IsShadowDigestOp(op) || op.Key.IsAttestation() || f.IsUnshared() || f.IsValueKeys())

@@ -2,8 +2,8 @@ package model
 
 import "time"
 
-// clockTolerance exceeds the error of an offset that is estimated from Date headers, and is below the overlap of
-// the connectors' polls.
+// clockTolerance is the largest backward step of a system's clock that is ignored. It exceeds the error of a clock offset that
+// is estimated from HTTP Date headers. It is less than the time by which the connectors' polls overlap.
 const clockTolerance = 3 * time.Second
 
 // Listing describes the last poll of a system.
@@ -13,8 +13,8 @@ type Listing struct {
 	ClockAhead time.Duration
 }
 
-// SetBack returns how far the system's clock was set back since l, given how far it is ahead now. It returns 0
-// for a step that polls tolerate.
+// SetBack returns how far the system's clock was set back since the poll l. ahead is how far that clock is ahead of the local
+// clock now. SetBack returns 0 if the step is within clockTolerance.
 func (l Listing) SetBack(ahead time.Duration) time.Duration {
 	if back := l.ClockAhead - ahead; !l.At.IsZero() && back > clockTolerance {
 		return back

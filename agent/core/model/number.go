@@ -9,10 +9,11 @@ import (
 // Number is the value of a crdt.NumberField: how the users of a system know one of its records.
 type Number struct {
 	Number, URL string
-	// The other fields are set only for a ticket. Title is the System.Title. Requester is the name of the person who asked,
-	// or "" if that is unknown or not shared.
+	// Title is the System.Title, such as "Jira". Requester is the name of the person who asked for the ticket, or "" if that
+	// name is unknown or not shared. Both are set only for a ticket.
 	Title, Requester string
-	IsCustomer       bool
+	// IsCustomer is true if the requester is a customer.
+	IsCustomer bool
 }
 
 // Value encodes n.
@@ -23,7 +24,8 @@ func (n Number) Value() value.Value {
 	return value.List(value.Text(n.Number), value.Text(n.URL), value.Text(n.Title), value.Text(n.Requester), value.Bool(n.IsCustomer))
 }
 
-// ParseNumber decodes the result of opening a number register. It reports false if that is null or unreadable.
+// ParseNumber decodes a number register. v and err are the results of decrypting the register. ok is false if the register is
+// null or unreadable.
 func ParseNumber(v value.Value, err error) (n Number, ok bool) {
 	if err != nil || v.Kind() != value.KindList || v.Len() < 2 {
 		return n, false

@@ -7,25 +7,28 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Position is what the database of a table is to keep, so that a lost store can be rebuilt.
+// Position is the agent's progress in a table, which the table's database is to keep so that a lost store can be rebuilt. It
+// says how far the feed was written to the table, and how far the table's log was read.
 type Position struct {
-	// Resolved means that the store knows the outcome of every write that has ended. The other fields are unset otherwise.
+	// Resolved is true if the store knows the outcome of every write that has ended. Otherwise Encoded is not set.
 	Resolved bool
-	// Encoded is nil while the table is too far behind.
+	// Encoded is the position as an agentv1.TablePosition. It is nil while the table is too far behind.
 	Encoded []byte
-	// Settled means that Encoded stays accurate until the table or its records change.
+	// Settled is true if Encoded stays accurate until the table or its records change.
 	Settled bool
 }
 
 // Recovery is the state of a table whose store is being rebuilt.
 type Recovery struct {
+	// Active is true while the store is being rebuilt.
 	Active bool
-	// Loaded means that the store has the position. Since is its cursor, or nil if the database had none.
+	// Loaded is true if the position has been loaded from the database into the store.
 	Loaded bool
-	Since  connectors.Cursor
+	// Since is the cursor in the loaded position, or nil if the database had no position.
+	Since connectors.Cursor
 }
 
-// CursorOf returns the cursor in an encoded position, or nil if that is invalid.
+// CursorOf returns the cursor in an encoded position, or nil if the position cannot be decoded.
 func CursorOf(position []byte) connectors.Cursor {
 	var decoded agentv1.TablePosition
 	if proto.Unmarshal(position, &decoded) != nil {

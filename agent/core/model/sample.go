@@ -13,12 +13,14 @@ const SampleSize = 100
 // agent was stopped for a few days.
 const OldRowAge = 7 * 24 * time.Hour
 
-// Sample compares synced records, chosen at random, with their shadows. It shows how much of a table has changed
-// before the changes have been listed.
+// Sample is the result of comparing some synced rows, chosen at random, with their shadows. It shows how much of a table has
+// changed before the changes have been listed. For example, a brake can thus stop a DELETE without WHERE before its first delete
+// is sent.
 type Sample struct {
+	// Size is the number of records in the sample.
 	Size int
-	// Missing and Changed count the records that were not found, and those with an edit to send. They leave
-	// out the records that the agent is working on or holds.
+	// Missing counts the records that were not found, and Changed counts the records with an edit to send. Both leave out the
+	// records that the agent is working on or holds.
 	Missing, Changed int
 	// Old counts the missing records that were shared at least OldRowAge ago. Preexisting counts the other
 	// missing records that came with a first load, and may thus have any age.
@@ -28,28 +30,31 @@ type Sample struct {
 	New int
 	// Edited counts the changed records by field.
 	Edited map[crdt.Field]int
-	// Found counts all records that still exist.
+	// Found counts all records of the sample that still exist.
 	Found int
-	// Truncated means that the missing records were found after TRUNCATE, or another rewrite of the table.
+	// Truncated is true if the records are missing after a TRUNCATE, or after another rewrite of the table.
 	Truncated bool
-	// Moved counts the records that are in another connectors.Record.KeySpace than their shadows, by the new one.
+	// Moved counts the records whose key space differs from the key space in their shadows, by the new key space. A table gets a
+	// new key space when its keys may have been reused, as after TRUNCATE; see connectors.Record.KeySpace.
 	Moved map[string]MovedCount
-	// SharesKeys means that a row has the same primary key in every database.
+	// SharesKeys is true if a row has the same primary key in every database.
 	SharesKeys bool
 }
 
-// MovedCount is an element of Sample.Moved.
+// MovedCount counts the sampled records in one new key space. Same counts the records whose values equal their shadows, and
+// Different counts the others.
 type MovedCount struct{ Same, Different int }
 
-// KeepsKeys reports whether the keys in a key space still name the same records: at least five records, and two
-// of three, are unchanged. Rows that are loaded with new ids rarely are.
+// KeepsKeys reports whether the keys in a new key space still name the same records as before. That is assumed if at least five
+// of the records, and at least two thirds of them, are unchanged. Rows that were loaded with new IDs are rarely unchanged.
 func (s Sample) KeepsKeys(space string) bool {
 	c := s.Moved[space]
 	return c.Same >= 5 && c.Same >= 2*c.Different
 }
 
-// IsReloaded reports whether the primary keys are back in a new key space, whatever their values: all of them, or at least
-// five and more than are gone. A job that rebuilds a table or a partition each night does that, and the other databases should follow it.
+// IsReloaded reports whether the sampled primary keys are back in a new key space, whatever the values of their rows. A job that
+// rebuilds a table or a partition each night has that effect, and the other databases should follow it. Either no key is gone,
+// or at least five keys are back and they outnumber the keys that are gone. The result is false unless SharesKeys is true.
 func (s Sample) IsReloaded(space string) bool {
 	back, gone := s.Moved[space].Same+s.Moved[space].Different, s.Size-s.Found
 	return s.SharesKeys && (gone == 0 || back >= 5 && back > gone)

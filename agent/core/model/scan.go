@@ -5,7 +5,7 @@ import agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 // ScanKind selects the records that a scan visits, and what it does with them. Package scan describes the kinds.
 type ScanKind = agentv1.Scan_Kind
 
-// Kinds of scans. The first three are jobs.
+// Kinds of scans. Backfill, Resync and Rebind are called jobs.
 const (
 	Backfill     = agentv1.Scan_KIND_BACKFILL
 	Resync       = agentv1.Scan_KIND_RESYNC

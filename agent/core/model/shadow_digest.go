@@ -17,19 +17,20 @@ import (
 // link register. The hub has only the newest version of each field, so without a shadow digest
 // a rebuilt store could not distinguish an outdated local value from an edit that was never published.
 //
-// A shadow digest is appended to the outbox after the ops of the edits that it includes, so the hub
-// never has it without those edits. The hub may have an edit without its shadow digest. If the store is
-// lost then and another site changes the field, the rebuilt agent can mistake the local value for a
-// new edit and send it again without a base, which the hub records as a conflict.
+// A shadow digest is appended to the outbox after the ops of the edits that it includes. So the hub never has a digest without
+// those edits, but it may have an edit without the edit's digest. If the store is lost at that moment and another site changes
+// the field, the rebuilt agent can mistake the local value for a new edit. It then sends the value again without a base, which
+// the hub records as a conflict.
 type ShadowDigest struct {
 	HistoryID string              // newest history entry that was captured
 	fields    []ShadowDigestField // sorted by name; nil if there is no shadow digest
-	// Copies has a CopyHash for each comment that the agent wrote and that carries no correlation
-	// key. Their text no longer identifies them once the original is edited.
+	// Copies has a CopyHash for each comment that the agent has written without a correlation key. Once the original is edited,
+	// the text of such a copy no longer identifies it.
 	Copies []string
 	// Respelled lists the set elements that the system spells differently from the pact.
 	Respelled []Respelling
-	// Positional means that the shadow digest was not published, but follows from the position of a table.
+	// Positional is true if the shadow digest was not published, but was derived from the position that a table's database
+	// keeps.
 	Positional bool
 }
 
@@ -41,12 +42,12 @@ type Respelling struct {
 
 // ShadowDigestField is a digest of one shadow.Field.
 type ShadowDigestField struct {
-	name, observed, version uint64 // hashes of its name, its local values and the op that they represent
+	name, observed, version uint64 // hashes of the field's name, its local values, and the op that they represent
 	Stamp                   crdt.Stamp
 }
 
-// These limits keep a shadow digest below crdt.ValueBytesMax. Further set elements and older
-// comments are recovered without it.
+// These limits keep a shadow digest below crdt.ValueBytesMax. Set elements and older comments that do not fit are recovered
+// without the help of the digest.
 const (
 	MaxShadowDigestFields = 1200
 	MaxShadowDigestCopies = 200
@@ -62,7 +63,7 @@ func ShortHash(s string) string {
 // CopyHash identifies the pair of a local comment and the child record that it is a copy of.
 func CopyHash(key string, child crdt.RecordID) string { return ShortHash(string(child[:]) + key) }
 
-// NewShadowDigest returns a shadow digest without fields, and with room for n.
+// NewShadowDigest returns an empty shadow digest with room for n fields.
 func NewShadowDigest(historyID string, n int) *ShadowDigest {
 	return &ShadowDigest{HistoryID: historyID, fields: make([]ShadowDigestField, 0, n)}
 }
@@ -73,14 +74,14 @@ func (c *ShadowDigest) IsMissing() bool { return c.fields == nil }
 // Len returns the number of fields in c.
 func (c *ShadowDigest) Len() int { return len(c.fields) }
 
-// Add adds the digest of the shadow of f, which c must not have yet.
+// Add adds a digest of sh, which is the shadow of the field f. c must not have f yet.
 func (c *ShadowDigest) Add(f crdt.Field, sh *shadow.Field) {
 	next := ShadowDigestField{name: hashName([]byte(f)), observed: hashValues(sh.Observed), version: hashID(sh.Version.ID), Stamp: sh.Version.Stamp}
 	i, _ := c.search(next.name)
 	c.fields = slices.Insert(c.fields, i, next)
 }
 
-// Field returns the digest of f, and whether c has one.
+// Field returns the digest of f, and whether c includes f.
 func (c *ShadowDigest) Field(f crdt.Field) (ShadowDigestField, bool) {
 	if i, ok := c.search(hashName([]byte(f))); ok {
 		return c.fields[i], true

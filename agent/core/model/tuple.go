@@ -22,7 +22,8 @@ func TupleOf(observed map[string]value.Value, locals []string) (t Tuple, ok bool
 	return t, true
 }
 
-// PactValue converts the local values of f. ok is false if one of them is missing, or if b cannot convert them.
+// PactValue converts the local values of f to the pact's value. ok is false if a local value is missing, or if b cannot convert
+// the values.
 func PactValue(b Binding, f crdt.Field, local map[string]value.Value) (v value.Value, ok bool) {
 	observed, complete := TupleOf(local, b.Locals(f))
 	if !complete {
@@ -58,7 +59,8 @@ func EqualTuple(a, b Tuple) bool {
 	return EqualNormalized(a, b, nil)
 }
 
-// Overlay returns a copy of base with the values that over has for the same names.
+// Overlay returns a copy of base in which the values of over replace the values with the same names. Names that base lacks are
+// not added.
 func Overlay(base, over Tuple) Tuple {
 	out := append(Tuple{}, base...)
 	for name, v := range over.All() {
@@ -74,7 +76,8 @@ func OverlayFields(base map[string]value.Value, over Tuple) map[string]value.Val
 	return Overlay(shadow.TupleFrom(base), over).Map()
 }
 
-// EqualNormalized compares two tuples, applying NormalizeText to the named fields.
+// EqualNormalized reports whether two tuples have the same names and values. The fields named in normalizes are compared after
+// NormalizeText.
 func EqualNormalized(a, b Tuple, normalizes []string) bool {
 	if len(a) != len(b) {
 		return false
@@ -106,8 +109,8 @@ func TrimTextValue(v value.Value) value.Value {
 	return value.Text(s)
 }
 
-// NormalizeText reduces a text to its lowercase letters and digits, so that case, white space and
-// markup do not matter. A text without any is only trimmed.
+// NormalizeText reduces a text to its lowercase letters and digits, so that case, white space and markup do not matter. A text
+// without letters or digits is only trimmed.
 func NormalizeText(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
@@ -119,8 +122,8 @@ func NormalizeText(v value.Value) value.Value {
 	return value.Text(letters)
 }
 
-// HasWords reports whether text has the letters and digits of part in their order, in any case. It may have others
-// between the words, as markup adds.
+// HasWords reports whether text contains the words of part in the same order, ignoring case and punctuation. text may have
+// further letters between the words, such as the tags that markup adds.
 func HasWords(text, part string) bool {
 	rest := NormalizeText(value.Text(text)).AsText()
 	for word := range strings.FieldsFuncSeq(part, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }) {

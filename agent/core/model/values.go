@@ -16,8 +16,8 @@ func IsCounter(p *pact.Pact, f crdt.Field) bool {
 	return ok && field.Type == pact.TypeCounter
 }
 
-// VisibleField returns the counter that a share or baseline register belongs to. It returns other
-// fields unchanged.
+// VisibleField returns the field that users know a register by. A counter is stored in several registers, its shares and
+// baselines, and for these VisibleField returns the counter. It returns any other field unchanged.
 func VisibleField(register crdt.Field) crdt.Field {
 	if f, _, ok := register.ShareOf(); ok {
 		return f
