@@ -9,18 +9,17 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// ResolveBrakeCommand releases or discards the changes that a brake holds. One event handles one
-// batch and produces an effect.ResolveBrakeResult with the cursor for the next. The last batch disengages
-// the brake.
+// ResolveBrakeCommand releases or discards the changes that a brake holds. One event handles one batch of holds, and produces an
+// effect.ResolveBrakeResult with the cursor for the next batch. The last batch disengages the brake.
 type ResolveBrakeCommand struct {
 	NowMillis  int64
 	System     string
 	Kind       model.BrakeKind
-	Discard    bool
+	Discard    bool   // discard the changes instead of releasing them
 	After      []byte // effect.ResolveBrakeResult.Next of the previous batch
 	By, Reason string
-	// BeforeMillis, if not 0, excludes holds that were opened at or after that time. The brake
-	// keeps opening holds between batches, and the operator has not reviewed those.
+	// BeforeMillis, if not 0, excludes the holds that were opened at or after that time. The brake keeps opening holds between
+	// batches, and the operator has not reviewed the new holds.
 	BeforeMillis int64
 }
 
@@ -36,9 +35,9 @@ type RestoreCommand struct {
 	Record    crdt.RecordID
 	Field     crdt.Field
 	Op        crdt.OpID // the edit that lost
-	// Current, unless zero, is the version that the operator has seen. Any other refuses the command.
+	// Current, unless zero, is the version that the operator has seen. The command is refused if another version is current.
 	Current crdt.OpID
-	// Keep closes the conflict with the current value instead of the loser's.
+	// Keep closes the conflict with the current value instead of the losing value.
 	Keep bool
 }
 
@@ -68,38 +67,40 @@ type ResolveHoldCommand struct {
 	Field      crdt.Field // "" for the hold of the whole record
 	Skip       bool
 	By, Reason string
-	// Choice, if set, answers the question of the hold instead. LinkBy is as in model.System.
+	// Choice, if set, answers the question that the hold asks. The hold is then neither acknowledged nor skipped.
 	Choice model.Choice
+	// LinkBy lists the fields by which model.ChooseLink matches records. If it is empty, the records' numbers are compared.
 	LinkBy []crdt.Field
 }
 
 // Now implements Event.
 func (e ResolveHoldCommand) Now() int64 { return e.NowMillis }
 
-// StartScanCommand starts a scan. It produces an effect.CommandResult. A rebind that cannot start now
-// runs after the current job. The command is already done if it is for a verification, and one is running.
+// StartScanCommand starts a scan. It produces an effect.CommandResult. A rebind that cannot start now runs after the current
+// job. If a verification is requested while a verification is running, the result is AlreadyDone.
 type StartScanCommand struct {
 	NowMillis int64
 	System    string
 	Kind      model.ScanKind
 	By        string
-	// SinceMillis excludes the records that were last changed earlier. In a job, that applies only to unlinked ones.
+	// SinceMillis excludes the records that were last changed before this time. A job excludes only unlinked records.
 	SinceMillis int64
 	Rate        uint64 // records per second; 0 means no limit
 
-	// Of a job.
+	// These fields apply to a job, which is a backfill, a resync or a rebind.
 
-	Filter string         // excludes the unlinked records that do not pass it; must be valid
+	Filter string         // an expression that unlinked records must pass; it must be valid
 	DryRun bool           // change nothing; only count
 	Key    connectors.Key // the only record to read; "" means all
 
-	// Of a verification or a plan.
+	// These fields apply to a verification or a plan.
 
-	Sample uint64       // the number of records to read; 0 means all
-	Accept []crdt.Field // the fields for waits.AcceptLimitation, which By has acknowledged
-	// Unaccept has the fields whose acknowledgment By takes back.
+	Sample uint64 // the number of records to read; 0 means all
+	// Accept lists the fields for which By accepts that the system cannot store or return them; see waits.AcceptLimitation.
+	Accept []crdt.Field
+	// Unaccept lists the fields for which By takes that acceptance back.
 	Unaccept []crdt.Field
-	// Request and Report are the driver's settings and first report of a plan. The core only stores them.
+	// Request has the driver's settings for a plan, and Report has the plan's first report. The core only stores them.
 	Request, Report []byte
 	Via             string // how By has signed in, for the audit log of a plan
 }
@@ -123,16 +124,16 @@ func (e SetScanStateCommand) Now() int64 { return e.NowMillis }
 type RepairCommand struct {
 	NowMillis     int64
 	System        string
-	StartedMillis int64 // of the verification
+	StartedMillis int64 // the start time of the verification, which identifies it
 }
 
 // Now implements Event.
 func (e RepairCommand) Now() int64 { return e.NowMillis }
 
-// MergeCommand merges two records of a pact at an operator's request, or undoes that if Unmerge is
-// set. The record with the smaller ID is the merge target. It takes over the newer field values of
-// the other, the merge source, which stops syncing. Nothing is created or deleted in any system.
-// The result is an [effect.CommandResult].
+// MergeCommand merges two records of a pact at an operator's request, or undoes their merge if Unmerge is set. The record with
+// the smaller ID is the merge target, and the other record is the merge source. The target takes over the newer field values of
+// the source, and the source stops syncing. Nothing is created or deleted in any system. The result is an
+// [effect.CommandResult].
 type MergeCommand struct {
 	NowMillis     int64
 	Pact          crdt.Pact
@@ -140,7 +141,7 @@ type MergeCommand struct {
 	First, Second crdt.RecordID
 	Unmerge       bool
 
-	Oversize bool // too large for one transaction; see OversizeFallback
+	Oversize bool // the merge has proved too large for one transaction; see OversizeFallback
 }
 
 // Now implements Event.
@@ -154,17 +155,20 @@ type PairCommand struct {
 	System    string
 	Record    crdt.RecordID
 	Key       connectors.Key
-	Follow    string // as in LinkCommand
-	// Entries are the local record's. Only their Key and At are used.
+	// Follow, if set, makes the local record a follower; see [LinkCommand].
+	Follow string
+	// Entries has the local record's comments, attachments and worklogs. Only their Key and At are used.
 	Entries    map[connectors.Collection][]connectors.Entry
-	ClockAhead time.Duration // as in Observed
+	ClockAhead time.Duration // how far the system's clock is ahead of the driver's
 	// SinceMillis, unless zero, is when the other tool stopped. Later entries are synced.
 	SinceMillis int64
-	// OtherSystem and OtherKey are set if the other record is in a system of this agent, and is not shared yet. The two are then
-	// adopted. ByAgent means that an agent has created one of them, so that its copies of entries can be recognized.
+	// OtherSystem and OtherKey name the other record of the pair, if that record is in a system of this agent and is not shared
+	// yet. The agent then adopts the pair, as it does the links of an earlier sync.
 	OtherSystem string
 	OtherKey    connectors.Key
-	ByAgent     bool
+	// ByAgent is true if an agent has created one of the two records. The entries that the agent has copied can then be
+	// recognized.
+	ByAgent bool
 }
 
 // Now implements Event.
@@ -176,7 +180,8 @@ type ExcludeCommand struct {
 	NowMillis int64
 	System    string
 	Key       connectors.Key
-	// Record, unless zero, is the partner's record that Key may belong to. It is not created here.
+	// Record, unless zero, is a partner's record of which the local record may be a copy. The partner's record is not created
+	// here.
 	Record crdt.RecordID
 }
 
@@ -193,8 +198,8 @@ type EraseCommand struct {
 // Now implements Event.
 func (e EraseCommand) Now() int64 { return e.NowMillis }
 
-// PauseCommand pauses a system. If it is already paused, the pause keeps its start time and takes
-// the other values. The result is an [effect.CommandResult].
+// PauseCommand pauses a system. If the system is already paused, the pause keeps its start time, and takes its other values from
+// the command. The result is an [effect.CommandResult].
 type PauseCommand struct {
 	NowMillis   int64
 	System      string
@@ -216,19 +221,21 @@ type ResumeCommand struct {
 // Now implements Event.
 func (e ResumeCommand) Now() int64 { return e.NowMillis }
 
-// LinkCommand links a shared record to a local one at an operator's request, or unlinks them if
-// Unlink is set. Nothing is created or deleted. Linked records go through an initial sync; unlinked
-// ones stay as they are. The result is an [effect.CommandResult].
+// LinkCommand links a shared record to a local record at an operator's request, or unlinks them if Unlink is set. Nothing is
+// created or deleted. Newly linked records go through an initial sync. Unlinked records stay as they are. The result is an
+// [effect.CommandResult].
 type LinkCommand struct {
 	NowMillis int64
 	System    string
 	Record    crdt.RecordID
 	Key       connectors.Key // with Unlink, "" means the currently linked key
 	Unlink    bool
-	// Follow, if set, makes the local record a follower. It is shadow.Followed.System.
+	// Follow, if set, makes the local record a follower of Record. A follower only receives the status of Record, and the
+	// comments that were written in one system. Follow names that system, in the form of shadow.SystemName.
 	Follow string
-	// Local, if set, has the fields of a local record that is not a copy of Record, but about the same subject.
-	// Each side then keeps its texts until they are edited, and the pact decides the other single values.
+	// Local is set if the local record is not a copy of Record, but a separate ticket about the same subject. It has the local
+	// record's fields. Each side then keeps its own texts until they are edited. For the other single values, the pact's value
+	// wins.
 	Local map[string]value.Value
 }
 
@@ -246,9 +253,8 @@ type UndoCommand struct {
 	Field     crdt.Field
 	Op        crdt.OpID   // the current version, which is undone
 	Value     value.Value // the earlier value
-	// Delta replaces Value if Field is a share of a counter. It is the amount that Op added. If the
-	// [operator.CounterLedger] allows it, Delta is subtracted from this agent's share, regardless of later
-	// deltas.
+	// Delta is used in place of Value if Field is a share of a counter. It is the amount that Op has added. If the
+	// [operator.CounterLedger] allows the undo, Delta is subtracted from this agent's share, regardless of later deltas.
 	Delta int64
 	Note  string // for the journal
 }

@@ -26,15 +26,16 @@ type Opened struct {
 	NowMillis int64
 	// Entropy must be 32 fresh random bytes.
 	Entropy [32]byte
-	// Recovery seeds a new store; if it is zero, Entropy does. It is the txn.RecoveryKey of a lost
-	// store, unless RecoveryUnused is set and the hub has no ops of this agent.
-	Recovery       [32]byte
+	// Recovery is the secret seed for a new store. If it is zero, Entropy is used instead. A given seed is normally the
+	// txn.RecoveryKey of a lost store, which the new store replaces.
+	Recovery [32]byte
+	// RecoveryUnused is true if no store is known to have used Recovery. The new store then counts as the agent's first, unless
+	// the hub turns out to have ops of this agent.
 	RecoveryUnused bool
-	// TakeOver reactivates this copy of the agent after another one superseded it. The other copy
-	// then stops.
+	// TakeOver reactivates this copy of the agent after another copy has superseded it. The other copy then stops.
 	TakeOver bool
-	// Reload means that this process has already run the store, and that only the configuration has
-	// changed. The store cannot be stale then, so the incarnation and its leases continue.
+	// Reload is true if this process has already run the store, and only the configuration has changed. The store cannot be
+	// stale then, so the incarnation and its leases continue.
 	Reload bool
 	// Pauses take effect before any work starts. A system that is paused indefinitely keeps its
 	// existing pause.
@@ -44,31 +45,33 @@ type Opened struct {
 // Now implements Event.
 func (e Opened) Now() int64 { return e.NowMillis }
 
-// Listed is one page of Connector.Changes.
+// Listed reports one page of Connector.Changes, which lists the records that have changed in a system.
 type Listed struct {
 	NowMillis int64
 	System    string
 	Items     []connectors.Item
 	Next      connectors.Cursor
-	// More means that another page is available now, so the listing is incomplete.
+	// More is true if another page is available now, so the listing is incomplete.
 	More bool
 	// Elapsed is the duration of the call. Records that changed during it may be missing.
 	Elapsed time.Duration
-	// Rescan marks the first page after the cursor expired. Deletions in the gap
-	// were missed, so a sweep starts.
+	// Rescan is true for the first page after the cursor has expired. Deletions in the gap were missed, so a sweep starts.
 	Rescan bool
-	// Recovered marks the first page after polls or writes have failed. Calls that back off are then repeated at once.
+	// Recovered is true for the first page after polls or writes have failed. Calls that back off are then repeated at once.
 	Recovered bool
-	// Probe means that only writes fail. One call that backs off is repeated at once, to notice when that ends.
+	// Probe is true if polls work but writes fail. One call that backs off is then repeated at once, to notice when writes work
+	// again.
 	Probe bool
-	// Since is Query.Since of a first page that left out older records. Those are then listed separately.
+	// Since is set on a first page that leaves out the records that were last changed before this time. These older records are
+	// then listed separately.
 	Since time.Time
-	// Until is Query.Until of a page of that separate listing, whose own cursor is Next.
+	// Until is set on a page of the separate listing of older records, to the page's Query.Until. Next is then the cursor of
+	// that separate listing.
 	Until time.Time
-	// Current means that the core has received no result of a read or write for any Item.Record since the
-	// listing began. The core may then sync those records at once, instead of requesting reads.
+	// Current is true if no Item.Record can be outdated, because the core has received no result of a read or write for any of
+	// these records since the listing began. The core may then sync the records at once, instead of requesting reads.
 	Current bool
-	// ClockAhead is as in Observed.
+	// ClockAhead is how far the system's clock is ahead of the driver's, or zero while that is unknown.
 	ClockAhead time.Duration
 }
 
@@ -93,16 +96,19 @@ type Vanished struct {
 	NowMillis int64
 	System    string
 	Keys      []connectors.Key
-	// Restored means that they were found after a connectors.Error with Restored, so they may be lost and not deleted.
+	// Restored is true if the system has reported that it may have lost its latest changes (connectors.Error.Restored). The
+	// records may then have been lost in a failover, and not deleted by a user.
 	Restored bool
-	// Logged means that the table is recovering, and that its log has changes of all of them since its position.
+	// Logged is true if the agent is rebuilding its lost store for the table, and the table's log has a change of each of the
+	// records after the position that the database keeps.
 	Logged bool
 }
 
 // Now implements Event.
 func (e Vanished) Now() int64 { return e.NowMillis }
 
-// PositionLoaded has the position that the database of a recovering table keeps. It is nil if there is none.
+// PositionLoaded reports the position that a table's database keeps, while the agent is rebuilding its lost store. Position is
+// nil if the database has no position.
 type PositionLoaded struct {
 	NowMillis int64
 	System    string
@@ -125,20 +131,21 @@ type Restored struct {
 // Now implements Event.
 func (e Restored) Now() int64 { return e.NowMillis }
 
-// RestoreChecked reports that all rows of a restored or recovering table were listed, and that a search for absent rows has ended.
-// It is repeated while the core is still comparing them.
+// RestoreChecked reports that all rows of a table were listed, and that the search for absent rows has ended. It is sent after
+// the table was restored, or while the agent is rebuilding its lost store. The driver repeats the event while the core is still
+// comparing the rows.
 type RestoreChecked struct {
 	NowMillis int64
 	System    string
-	// BeganMillis is when that search began.
+	// BeganMillis is when the search for absent rows began.
 	BeganMillis int64
 }
 
 // Now implements Event.
 func (e RestoreChecked) Now() int64 { return e.NowMillis }
 
-// Sampled reports a sample of a table. It precedes the Listed or Vanished events of a bulk of changes, and is repeated
-// while a guard is reading them.
+// Sampled reports a sample of a table's rows. It precedes the Listed or Vanished events of a bulk of changes, so that a brake
+// can stop the bulk as a whole. The driver keeps sending samples until the changed rows have been read; see waits.HandleSampled.
 type Sampled struct {
 	NowMillis int64
 	System    string
@@ -167,26 +174,28 @@ type ReadFailed struct {
 	System    string
 	Key       connectors.Key
 	Fault     model.Fault
-	// Priority is that of the Read.
+	// Priority is the priority of the Read that has failed.
 	Priority connectors.Priority
 	// ClockAhead is as in Observed.
 	ClockAhead time.Duration
-	Oversize   bool // the record was read but is too large to store: see OversizeFallback
-	Alone      bool // polls work, and no other record of its batch can have caused the failure
+	// Oversize is true if the record was read, but is too large to store; see OversizeFallback.
+	Oversize bool
+	// Alone is true if the failure is due to this record: polls work, and no other record of the same batch can have caused it.
+	Alone bool
 }
 
 // Now implements Event.
 func (e ReadFailed) Now() int64 { return e.NowMillis }
 
-// Written is the result of a Write. If the write happened or may have, the driver reads the record
-// back and includes it. Without Record, the core requests a Read.
+// Written is the result of a Write. If the write has happened or may have happened, the driver reads the record back and
+// includes it. If Record is nil, the core requests a Read.
 type Written struct {
 	NowMillis  int64
 	System     string
 	Intent     model.IntentRef
 	Receipt    connectors.Receipt // if Fault is nil
 	Fault      *model.Fault       // nil if the write succeeded
-	Record     *connectors.Record // read back after the write, nil if that failed
+	Record     *connectors.Record // read back after the write; nil if that read has failed
 	ClockAhead time.Duration
 	// Calls describes the API requests and their statuses, for the journal. It may be empty.
 	Calls string
@@ -195,8 +204,8 @@ type Written struct {
 // Now implements Event.
 func (e Written) Now() int64 { return e.NowMillis }
 
-// Results has the results of several calls, such as Observed and Written events, which one step handles
-// in order. If that step exceeds a transaction, the driver must send them separately.
+// Results has the results of several calls, such as Observed and Written events, which one step handles in order. If that step
+// exceeds a transaction, the driver must send the events separately.
 type Results struct {
 	NowMillis int64
 	Events    []Event
@@ -243,8 +252,8 @@ type AttachmentRead struct {
 // Now implements Event.
 func (e AttachmentRead) Now() int64 { return e.NowMillis }
 
-// AttachmentFetched is the result of an effect.FetchAttachment. If Fault is nil, the content is in the
-// spool.
+// AttachmentFetched is the result of an effect.FetchAttachment. If Fault is nil, the content is in the spool, where the driver
+// keeps files until they are written.
 type AttachmentFetched struct {
 	NowMillis int64
 	System    string
@@ -256,7 +265,8 @@ type AttachmentFetched struct {
 // Now implements Event.
 func (e AttachmentFetched) Now() int64 { return e.NowMillis }
 
-// ScanListed is the result of a List. The driver may deliver a page in parts, of which only the last is not Partial.
+// ScanListed is the result of a List. The driver may deliver a page in several parts. Partial is true for all parts but the
+// last.
 type ScanListed struct {
 	NowMillis  int64
 	System     string
@@ -290,10 +300,10 @@ type Planned struct {
 	System    string
 	Scan      model.ScanID
 	Records   int             // how many of the effect's records, from the first on, are done
-	Report    []byte          // replaces the stored one
-	Matched   []crdt.RecordID // the shared records to which the local ones would be linked
+	Report    []byte          // replaces the stored report
+	Matched   []crdt.RecordID // the shared records to which the local records would be linked
 	Ended     bool            // the report is final
-	Fault     *model.Fault    // why the others are not
+	Fault     *model.Fault    // why the remaining records are not done, or nil
 }
 
 // Now implements Event.
@@ -308,16 +318,15 @@ type SyncRequested struct {
 	Key       connectors.Key
 	// ShareErased shares the record, as a new one, even if it is the copy of an erased record.
 	ShareErased bool
-	// ShareUnlinked lifts the mark that keeps an unlinked record from being shared again.
+	// ShareUnlinked shares the record even if it was unlinked earlier, which otherwise keeps it from being shared again.
 	ShareUnlinked bool
 }
 
 // Now implements Event.
 func (e SyncRequested) Now() int64 { return e.NowMillis }
 
-// OversizeFallback returns the event to process instead of one whose step exceeded a transaction,
-// or nil if there is none. The fallback affects only the oversize record, so that all others keep
-// syncing.
+// OversizeFallback returns the event to process in place of ev, after the step for ev has exceeded a transaction. It returns nil
+// if ev has no fallback. The fallback affects only the oversize record, so that all other records keep syncing.
 func OversizeFallback(ev Event) Event {
 	switch e := ev.(type) {
 	case Observed:

@@ -4,17 +4,16 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// AuthorState is a hub's record of one author in one pact.
+// AuthorState is what a hub knows about one author's ops in one pact. An author is one incarnation of an agent.
 type AuthorState struct {
 	Author   crdt.Author
 	Seen     crdt.Seq // the last seq that was applied or refused
-	Applied  crdt.Seq
+	Applied  crdt.Seq // the last seq that was applied
 	Reseeded crdt.Seq // the last seq among the ops that members reseeded
 }
 
-// Handshake reports that a hub accepted the agent for one pact. A new epoch resets the feed cursor
-// and starts a reseed. The driver must finish that (see [feed.NextReseedPart]) before it publishes, and
-// then subscribe from [txn.Cursor].
+// Handshake reports that a hub has accepted the agent for one pact. A new epoch resets the feed cursor and starts a reseed. The
+// driver must finish the reseed (see [feed.NextReseedPart]) before it publishes, and must then subscribe from [txn.Cursor].
 type Handshake struct {
 	NowMillis int64
 	HubMillis int64 // the hub's clock, zero if unknown
@@ -38,9 +37,9 @@ const MaxHandshakeAuthors = 64
 type FeedBatch struct {
 	NowMillis int64
 	Pact      crdt.Pact
-	// Entries have their origins. The driver must have checked them with Keyring.Verify, and moved
-	// those that failed to Unverified. Those of a batch that it has found in the outbox need neither that nor a digest.
-	// It may set Op.Opened, to save the step that work.
+	// Entries are the registers, each with its origin. The driver must have checked them with Keyring.Verify, and must have
+	// moved the ops that failed to Unverified. Ops from a batch that the driver has found in the outbox need neither the check
+	// nor a digest. The driver may set Op.Opened, so that the step need not decrypt the op.
 	Entries    []crdt.Register
 	Unverified []UnverifiedOp
 	// Cursor is the position after the batch, and Head is the feed's head at that time. The feed is
@@ -88,8 +87,8 @@ const (
 type OpResult struct {
 	Op      crdt.OpID
 	Outcome Outcome
-	Reason  string      // of a refusal: a stable code such as "stamp.future"
-	Offset  crdt.Offset // of an applied op: the feed position that covers it
+	Reason  string      // for a refused op, a stable code such as "stamp.future"
+	Offset  crdt.Offset // for an applied op, the feed position that covers it
 	Sent    *crdt.Op    // the op itself, or nil; it saves decoding the outbox
 }
 
@@ -105,9 +104,8 @@ type Acked struct {
 // Now implements Event.
 func (e Acked) Now() int64 { return e.NowMillis }
 
-// RereadFeed resets a pact's feed cursor to the start. Nothing is captured until the feed is caught
-// up again. It must be sent between two subscriptions, because a batch from the old one would move
-// the cursor.
+// RereadFeed resets a pact's feed cursor to the start. Nothing is captured until the feed is caught up again. The event must be
+// sent between two subscriptions, because a batch from the old subscription would move the cursor.
 type RereadFeed struct {
 	NowMillis int64
 	Pact      crdt.Pact
