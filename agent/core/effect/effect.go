@@ -19,10 +19,11 @@ type Effect interface {
 	effect()
 }
 
-// Publish signals that the outbox of a pact has ops to send. Rewind asks to resend from the first
-// op, after event.OutcomeGap, event.OutcomeRetry or a handshake.
+// Publish signals that the outbox of a pact has ops to send.
 type Publish struct {
-	Pact   crdt.Pact
+	Pact crdt.Pact
+	// Rewind asks to send the outbox again from its first op. It is set after event.OutcomeGap, event.OutcomeRetry or a
+	// handshake.
 	Rewind bool
 }
 
@@ -33,16 +34,16 @@ type Read struct {
 	Key    connectors.Key
 	// Priority ranks the call when the API quota runs low.
 	Priority connectors.Priority
-	// Listed means that a listing is the only reason for this read. The driver may
-	// then answer with the record from that listing, unless it has read or written
-	// the key since the listing started.
+	// Listed is true if a listing is the only reason for this read. The driver may then answer with the record from that
+	// listing, unless it has read or written the key since the listing started.
 	Listed bool
-	// Expected means that the record's absence would open a hold, so the driver rules out an outage first.
+	// Expected is true if the record's absence would open a hold. The driver then rules out an outage before it reports the
+	// absence.
 	Expected bool
 }
 
-// Write requests Connector.Write, followed by a read of the record if the write happened or may
-// have. The driver answers with Written. A record has at most one write in flight.
+// Write requests Connector.Write. If the write has happened or may have happened, the driver then reads the record back. It
+// answers with event.Written. A record has at most one write in flight.
 type Write struct {
 	System string
 	Intent model.IntentRef
@@ -53,12 +54,13 @@ type Write struct {
 	Files []crdt.RecordID
 	// Large lists the values of Write.Fields that have value.KindLarge. The driver fetches their content.
 	Large []LargeValue
-	// Replaced lists the fields whose large values the write overwrites or deletes. Their content is in
-	// no op, so the driver keeps it for a restore or an undo.
+	// Replaced lists the fields whose large values the write overwrites or deletes. No op has the content of a large value, so
+	// the driver keeps the old content for a restore or an undo.
 	Replaced []crdt.Field
 	// Unguarded is nil unless the write can lose a user's edit.
 	Unguarded *Unguarded
-	// EndsBatch is set by the engine if it waits for the results of this write and of the earlier ones, so that no more will follow.
+	// EndsBatch is set by the driver's engine, not by the core. It is true if the engine now waits for the results of this write
+	// and of the earlier writes. No further write will join their batch.
 	EndsBatch bool
 	// Priority ranks the call when the API quota runs low.
 	Priority connectors.Priority
@@ -66,21 +68,22 @@ type Write struct {
 
 // LargeValue names a value of a write that is too large for an op.
 type LargeValue struct {
-	Field  crdt.Field
-	Local  string
-	Author crdt.Site
+	Field  crdt.Field // the pact's field
+	Local  string     // the local field that is written
+	Author crdt.Site  // the site that has sent the value
 }
 
-// Unguarded lists the fields of an update that the system would overwrite without a trace
-// if a user edited them after the read that the update was planned from.
+// Unguarded lists the fields of an update for which a user's edit can get lost. An update is planned from a read. If a user
+// edits one of these fields after that read, the system overwrites the edit without a trace.
 type Unguarded struct {
-	// Fields holds their values in that read.
+	// Fields has the values that the fields had in that read.
 	Fields map[string]value.Value
-	// ReadAt is its Record.ReadAt.
+	// ReadAt is the Record.ReadAt of that read.
 	ReadAt time.Time
 }
 
-// Find requests Finder.Find. The driver answers with Found.
+// Find requests Finder.Find, which searches for the result of a create by its correlation key. The driver answers with
+// event.Found.
 type Find struct {
 	System      string
 	Intent      model.IntentRef
@@ -121,7 +124,7 @@ type List struct {
 	Cursor connectors.Cursor
 	// Records asks for Item.Record, and Times for Summary.Updated, if the connector can provide them.
 	Records, Times bool
-	// Attended means that an operator waits, so rejected credentials fail the call instead of delaying it.
+	// Attended is true if an operator is waiting for the result. Rejected credentials then fail the call instead of delaying it.
 	Attended bool
 }
 
@@ -133,13 +136,14 @@ type Inspect struct {
 	Keys   []connectors.Key
 }
 
-// Plan requests previews of some records under the candidate binding of a plan. The driver answers with event.Planned.
+// Plan requests previews of some records for a plan, which is a scan that shows what a candidate binding would do. The driver
+// answers with event.Planned.
 type Plan struct {
 	System    string
 	Scan      model.ScanID
-	Keys      []connectors.Key
-	Uncreated []crdt.RecordID
-	Last      bool // all records are planned, and the report is to be completed
+	Keys      []connectors.Key // the local records to preview
+	Uncreated []crdt.RecordID  // the shared records to preview, which have no local record
+	Last      bool             // all records are planned, and the report is to be completed
 }
 
 func (Plan) effect()               {}

@@ -11,18 +11,18 @@ type Notice struct {
 	Pact   crdt.Pact
 	Record crdt.RecordID
 	Field  crdt.Field
-	Code   string // of a hold, a refusal or an alarm; from a bounded set
-	// Author is the author that a dropped op claims. Repeated means that an operator has already been
-	// alerted to the cause.
-	Author   crdt.Author
+	Code   string // the code of a hold, a refusal or an alarm; from a bounded set
+	// Author is the author that a dropped op claims.
+	Author crdt.Author
+	// Repeated is true if an operator has already been alerted to the cause.
 	Repeated bool
 	// Partner is the agent that an alarm concerns, as "site/agent", or "".
 	Partner string
 	// Parent is the record that has the entry, if Record is an entry that was added, queued or written.
 	Parent crdt.RecordID
-	// For NoticeQueued, EditedMillis is the time of the edit on this agent's clock, and FirstVersion
-	// means that it replaces no earlier version.
+	// EditedMillis is the time of the edit on this agent's clock. It is set for NoticeQueued.
 	EditedMillis int64
+	// FirstVersion is true if the edit of a NoticeQueued replaces no earlier version.
 	FirstVersion bool
 }
 
@@ -49,11 +49,12 @@ const (
 	NoticeRestored     NoticeKind = "restored"        // an operator restored a losing value
 	NoticeBraked       NoticeKind = "braked"          // a brake engaged
 	NoticeResumed      NoticeKind = "resumed"         // a pause expired
-	// NoticeSharedAccount means that the agent's account made an edit that was no write of the agent.
+	// NoticeSharedAccount means that somebody other than the agent has made an edit with the agent's account.
 	NoticeSharedAccount NoticeKind = "shared_account"
 	// NoticeOverwritten means that the agent overwrites a local value that it has not shared. Code is the reason.
 	NoticeOverwritten NoticeKind = "overwritten"
-	// NoticeOversize means that a local file is not sent, because it is too large or loose. Code says which. Its hold may be quiet.
+	// NoticeOversize means that a local file is not sent, because it is too large or belongs to no shared text. Code says which
+	// reason applies. The file's hold may be quiet.
 	NoticeOversize NoticeKind = "oversize"
 	// NoticeRestricted means that a record in scope is not shared, because it is restricted. Its hold is quiet.
 	NoticeRestricted NoticeKind = "restricted"
@@ -66,8 +67,8 @@ const (
 	// NoticeKeyArrived means that a received value was processed after it had waited for its
 	// encryption key.
 	NoticeKeyArrived NoticeKind = "key_arrived"
-	// NoticeQueued means that a system has to apply a change that has just arrived. There is none
-	// for a feed that is read again, a reseeded version, or the create of an old record.
+	// NoticeQueued means that a system has to apply a change that has just arrived. There is no such notice for a feed that is
+	// read again, for a reseeded version, or for the create of an old record.
 	NoticeQueued NoticeKind = "queued"
 	// NoticeConflict means that the feed has a new conflict.
 	NoticeConflict NoticeKind = "conflicted"

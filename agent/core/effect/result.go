@@ -6,12 +6,12 @@ import (
 
 // ResolveBrakeResult is the result of an event.ResolveBrakeCommand.
 type ResolveBrakeResult struct {
-	Done int
-	Next []byte // nil after the last batch
+	Done int    // the number of holds that this batch has handled
+	Next []byte // the cursor for the next batch; nil after the last batch
 }
 
-// CommandResult is the result of an operator's command. The step of a command that documents this
-// result produces exactly one.
+// CommandResult is the result of an operator's command. If the comment on a command names this result, the command's step
+// produces exactly one CommandResult.
 type CommandResult struct {
 	Refusal     Refusal   // zero on success
 	AlreadyDone bool      // the command changed nothing, because it was done before
