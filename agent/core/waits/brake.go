@@ -13,9 +13,11 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Default hourly limits, for kinds that System.Brakes does not set. A table has none. The limit for deletes is the
-// number of linked records divided by deleteLimitDivisor, clamped to [minDeleteLimit,
-// maxDeleteLimit].
+// This file has the brakes with an hourly limit. A brake counts one kind of change in one system, such as outgoing deletes. When
+// the count reaches the limit, the brake engages, and further changes are held until an operator decides.
+
+// Default hourly limits, for the kinds that System.Brakes does not set. A table has no default limits. The limit for deletes is
+// the number of linked records divided by deleteLimitDivisor, clamped to [minDeleteLimit, maxDeleteLimit].
 const (
 	maxDeleteLimit     = 50
 	minDeleteLimit     = 10
@@ -23,7 +25,7 @@ const (
 	defaultBrakeLimit  = 10_000
 )
 
-// unlimited is what remains of a brake that has no hourly limit and is not engaged.
+// unlimited is the result of BrakeRemaining for a brake that has no hourly limit and is not engaged.
 const unlimited = math.MaxUint64
 
 // hourMillis is the length of the window in which a brake counts.
@@ -35,7 +37,8 @@ func hasHourlyLimit(t *txn.Txn, system string, kind model.BrakeKind) bool {
 	return configured > 0 || configured != model.BrakeOff && !t.Config.Systems[system].Capabilities.Table
 }
 
-// hourlyLimit returns the limit of a brake that has one. fixed is the limit that it had earlier in the hour, or 0.
+// hourlyLimit returns the limit of a brake for which hasHourlyLimit is true. fixed is the limit that was stored earlier in the
+// current window, or 0. If set, it takes the place of the default limit for deletes, which depends on the number of records.
 func hourlyLimit(t *txn.Txn, system string, kind model.BrakeKind, fixed uint64) (uint64, error) {
 	if configured := t.Config.Systems[system].Brakes[kind]; configured > 0 {
 		return uint64(configured), nil
@@ -70,6 +73,7 @@ func BrakeRemaining(t *txn.Txn, system string, kind model.BrakeKind) (uint64, er
 	return limit - min(limit, count), err
 }
 
+// isNewHour reports whether the window of a brake has ended, or the clock was set back to before its start.
 func isNewHour(t *txn.Txn, st *agentv1.Brake) bool {
 	return t.Now-st.WindowStartMillis >= hourMillis || t.Now < st.WindowStartMillis
 }
@@ -94,13 +98,15 @@ func CountForBrake(t *txn.Txn, system string, kind model.BrakeKind) error {
 		return engage(t, system, kind, st, nil)
 	}
 	limit := st.Count + remaining
-	if st.Count++; st.Count > minDeleteLimit { // records that are shared meanwhile do not raise it
+	// Store the limit for the rest of the window, so that records that are shared meanwhile do not raise it.
+	if st.Count++; st.Count > minDeleteLimit {
 		st.Limit = limit
 	}
 	return brakeRow(system, kind).Put(t.Tx, st)
 }
 
-// engage engages a brake. If guard is nil, the brake stops all changes of its kind until an operator decides.
+// engage engages a brake, unless it is engaged already. If guard is nil, the brake stops all changes of its kind until an
+// operator decides. Otherwise it stops only the changes of one SQL statement; see [HandleSampled].
 func engage(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake, guard *agentv1.Guard) error {
 	if st.Engaged {
 		return nil

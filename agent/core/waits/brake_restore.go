@@ -11,13 +11,17 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// The check of a table that has gone back in time has two parts. First all rows are compared with their shadows, and each missed
-// change gets a quiet hold. Then the tables of the sync are decided together, so that an operator gets at most one question: the
-// holds either begin to alert, or their changes are written again.
+// A table goes back in time when its database is restored from a backup, or fails over to a replica that was behind. The table
+// has then missed changes that were already synced. The check of such a table begins with [StartRestoreCheck], and has two
+// parts.
+//
+// First, all rows are compared with their shadows, and each missed change gets a quiet hold. Second, one decision is made for
+// all restored tables of the sync, so that an operator gets at most one question. Either the holds begin to alert, or the missed
+// changes are written again.
 
 const (
-	// A table has missed a mass change if more than maxMissedRows rows are affected, or if massPercent of its rows have old values
-	// and those are at least minMassRows.
+	// A table has missed a mass change if more than maxMissedRows rows are affected. It has also missed a mass change if at
+	// least minMassRows rows have old values, and these are at least massPercent of all its rows.
 	maxMissedRows = 1000
 	minMassRows   = 100
 	massPercent   = 80
@@ -60,7 +64,8 @@ func IsCheckingRestore(t *txn.Txn, system string) (bool, error) {
 	return since != 0, err
 }
 
-// EndComparison notes that all rows of a restored table have been compared.
+// EndComparison notes that all rows of a restored table have been compared. If the table has missed a mass change, it also notes
+// that an operator must be asked.
 func EndComparison(t *txn.Txn, system string) error {
 	mass, err := hasMissedMassChange(t, system)
 	if err != nil {
@@ -69,7 +74,9 @@ func EndComparison(t *txn.Txn, system string) error {
 	return UpdateSystemState(t, system, func(st *SystemState) { st.Restore.Compared, st.Restore.Ask = true, st.Restore.Ask || mass })
 }
 
-// decideRestore decides for all restored tables of a system's sync whether an operator is asked, unless one is still being compared.
+// decideRestore decides for all restored tables of a system's sync whether an operator is asked. The operator is asked about all
+// tables if any table calls for the question. decideRestore does nothing while a table that is not paused is still being
+// compared.
 func decideRestore(t *txn.Txn, system string, isPaused func(*txn.Txn, string) (bool, error)) error {
 	var compared []string
 	ask := false
@@ -97,9 +104,11 @@ func decideRestore(t *txn.Txn, system string, isPaused func(*txn.Txn, string) (b
 	return nil
 }
 
+// isUndecided reports whether h is the quiet hold of a missed change, which has not been made to alert.
 func isUndecided(h *model.Hold) bool { return h.Code == model.BrakeRestored.Code() && h.Quiet }
 
-// hasMissedMassChange reports whether a table has missed so many changes that it may have been restored to undo them.
+// hasMissedMassChange reports whether a table has missed so many changes that somebody may have restored it on purpose, to undo
+// them.
 func hasMissedMassChange(t *txn.Txn, system string) (bool, error) {
 	rows, updated := 0, 0
 	var last crdt.RecordID
@@ -122,8 +131,9 @@ func hasMissedMassChange(t *txn.Txn, system string) (bool, error) {
 	return rows > maxMissedRows || updated >= minMassRows && 100*updated >= massPercent*(linked-inactive), err
 }
 
-// AdvanceRestoreCheck applies the decision on a restored table to the next of its holds, and ends the check after the last.
-// isPaused reports the tables that the decision does not wait for.
+// AdvanceRestoreCheck does the next part of the work on a restored table whose rows have all been compared. It first gets the
+// decision made. It then applies the decision to one batch of holds per call, and ends the check after the last batch. isPaused
+// reports whether a table is paused. The decision does not wait for the comparison of a paused table.
 func AdvanceRestoreCheck(t *txn.Txn, system string, isPaused func(*txn.Txn, string) (bool, error)) error {
 	st, err := LoadSystemState(t.Tx, system)
 	if err != nil {
@@ -157,7 +167,9 @@ func AdvanceRestoreCheck(t *txn.Txn, system string, isPaused func(*txn.Txn, stri
 	return UpdateSystemState(t, system, func(st *SystemState) { st.Restore = nil })
 }
 
-// settleMissed lets the quiet hold of a missed change alert, or has the change written again. A delete is never repeated unasked.
+// settleMissed applies the decision to h, if h is the quiet hold of a missed change. If ask is true, the hold begins to alert.
+// Otherwise the row's old state is skipped, so that the missed change is written again. A missed delete always alerts, because a
+// delete is never repeated without an operator.
 func settleMissed(t *txn.Txn, h model.Hold, ask bool) error {
 	if !isUndecided(&h) {
 		return nil

@@ -20,9 +20,11 @@ func IsBraking(tx store.Tx, system string, kind model.BrakeKind) (bool, error) {
 	return n > 0, err
 }
 
-// Contents summarizes the holds of one brake, without the discarded ones.
+// Contents summarizes the holds of one brake, except for the holds whose changes an operator has discarded.
 type Contents struct {
-	Digest string // identifies this exact set of holds and versions, or the statement of a guard
+	// Digest identifies this exact set of holds and versions. If the brake guards a table against one SQL statement, Digest
+	// identifies that statement instead.
+	Digest string
 	Count  int
 	Sample []model.Hold // the first holds in key order
 	// NewestMillis is when the newest hold was opened.
@@ -48,7 +50,7 @@ func ContentsOf(tx store.Tx, system string, kind model.BrakeKind, sample int) (o
 		sum.Write(table.Join(0, string(Cursor(&h)), h.Version.String()))
 		return nil
 	})
-	if st.Guard != nil { // its holds grow while the rows are read
+	if st.Guard != nil { // a guard gains holds while the statement's rows are read, and the digest must stay the same
 		sum.Reset()
 		sum.Write(table.Join(0, system, code, strconv.FormatInt(st.SinceMillis, 10)))
 	}

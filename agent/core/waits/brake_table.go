@@ -15,30 +15,40 @@ import (
 )
 
 // Applications change any number of rows an hour, so the brakes of a table count nothing by default. They act as guards
-// instead. A guard engages when a sample shows that one statement has deleted or edited most rows, and disengages once
-// those rows have been read. Their holds stay until an operator decides, or until the rows are as before.
+// instead, against one SQL statement such as a DELETE or UPDATE without WHERE. The driver compares a random sample of rows with
+// their shadows, and passes the result to [HandleSampled].
+//
+// A guard engages when a sample shows that most rows were deleted or edited. The guard is then reading: it holds the
+// statement's rows as the agent reads them. It disengages once all those rows have been read. Their holds stay until an operator
+// decides, or until the rows are as before.
 
 const (
-	// mostRowsPercent of the rows are most of them, in a table with at least this many rows.
-	mostRowsPercent    = 80
+	// mostRowsPercent is the share of a sample that counts as most rows.
+	mostRowsPercent = 80
+	// minRowsForDeletion is the smallest sample in which the deletion of most rows, rather than all, engages a guard.
 	minRowsForDeletion = 20
-	minRowsForChange   = 1000
-	// minLoadedRows is the size below which a table's first load says nothing about it: it may be a cart.
+	// minRowsForChange is the smallest table in which an edit of most rows engages a guard.
+	minRowsForChange = 1000
+	// minLoadedRows is the number of rows below which a table's rows do not count as long-lived merely because they are older
+	// than the sync. So small a table may be a shopping cart.
 	minLoadedRows = 5
-	// noisePercent of a sample may be the changes that a busy application has just made.
+	// noisePercent is the share of a sample that may differ only because a busy application has just changed those rows.
 	noisePercent = 5
 )
 
 var guardKinds = [...]model.BrakeKind{model.BrakeDeleteOut, model.BrakeChangeOut}
 
+// isMostRows reports whether n rows are most of the sample s.
 func isMostRows(s *model.Sample, n int) bool { return n > 0 && 100*n >= mostRowsPercent*s.Size }
 
-// isEmptied reports whether a table has lost its long-lived rows, which a queue or a table of sessions never has.
-// rows is the number of its synced rows, and deleted the number of those that it lost earlier.
+// isEmptied reports whether a table has lost most of its long-lived rows. A queue or a table of sessions has no such rows, and
+// may run empty at any time. rows is the number of the table's synced rows, and deleted is the number of synced rows that it
+// lost earlier.
 //
-// A row is long-lived if it is old, or if it is older than the sync. The latter does not count in a table that is seen to
-// turn its rows over: it has already lost as many as it has, or new rows have taken their place. TRUNCATE is no way to
-// drain a queue, so all rows count after it.
+// A missing row was long-lived if it was shared at least model.OldRowAge ago. A row that is older than the sync also counts,
+// unless the table is seen to turn its rows over. A table turns its rows over if it has already lost as many rows as it has, or
+// if new rows have taken the place of the missing rows. After TRUNCATE all missing rows count, because nobody drains a queue
+// that way.
 func isEmptied(s *model.Sample, rows, deleted int) bool {
 	longLived := s.Old
 	if turnsOver := deleted >= rows || 2*s.New >= s.Size; s.Truncated {
@@ -66,8 +76,9 @@ func massEdited(s *model.Sample, rows int) (fields []string) {
 	return fields
 }
 
-// HandleSampled engages a guard if a table was emptied or most of its rows were edited, so that none of those changes
-// is sent. An hourly limit in the binding replaces the guard. It also disengages a guard whose rows have been read.
+// HandleSampled engages a guard if a table was emptied or most of its rows were edited, so that none of those changes is sent.
+// If the binding sets an hourly limit, that limit applies in place of the guard. HandleSampled also disengages a guard whose
+// rows have been read.
 func HandleSampled(t *txn.Txn, e event.Sampled) error {
 	if t.PactOf(e.System) == nil {
 		return nil
@@ -83,6 +94,7 @@ func HandleSampled(t *txn.Txn, e event.Sampled) error {
 	return nil
 }
 
+// engageGuards engages the guard against mass edits, the guard against mass deletes, or both, if the sample s calls for it.
 func engageGuards(t *txn.Txn, system string, s *model.Sample) error {
 	linked, inactive, err := shadow.Count(t.Tx, system)
 	if err != nil {
@@ -100,7 +112,8 @@ func engageGuards(t *txn.Txn, system string, s *model.Sample) error {
 	return nil
 }
 
-// EngageOutgoing engages a brake of a table as a guard, unless the system cannot send such changes anyway.
+// EngageOutgoing engages a brake of a table as a guard. It does nothing for BrakeDeleteOut if the system does not send deletes
+// anyway.
 func EngageOutgoing(t *txn.Txn, system string, kind model.BrakeKind) error {
 	if kind == model.BrakeDeleteOut && !t.Config.SendsDeletes(system) {
 		return nil
@@ -108,8 +121,10 @@ func EngageOutgoing(t *txn.Txn, system string, kind model.BrakeKind) error {
 	return engageGuard(t, system, kind, nil, nil)
 }
 
-// engageGuard engages a guard for a statement that has deleted rows, or that has edited the given fields in the sample
-// s. It does nothing if the guard is still reading that statement, which may be approved already.
+// engageGuard engages a guard for one statement. For an edit, fields lists the fields that the statement has changed in the
+// sample s. For a delete, s and fields are nil. engageGuard does nothing if the guard is still reading the same statement, which
+// an operator may have approved already. A statement counts as new if the samples had stopped showing the earlier statement, or
+// if it has changed a further field in most rows.
 func engageGuard(t *txn.Txn, system string, kind model.BrakeKind, s *model.Sample, fields []string) error {
 	st, err := brakeRow(system, kind).Load(t.Tx)
 	if err != nil {
@@ -126,8 +141,9 @@ func engageGuard(t *txn.Txn, system string, kind model.BrakeKind, s *model.Sampl
 	return engage(t, system, kind, st, &agentv1.Guard{Reading: true, Fields: fields})
 }
 
-// advanceGuard disengages a guard once its statement has been read: two samples show no more of it, a listing that
-// began after the first sample has reached its end, and the listed rows have been read.
+// advanceGuard disengages a guard once all rows of its statement have been read. Three conditions must be met. Two samples in a
+// row show no unread rows of the statement. A listing that began after the first of these samples has reached its end. The
+// listed rows have been read.
 func advanceGuard(t *txn.Txn, system string, kind model.BrakeKind, s *model.Sample) error {
 	st, err := brakeRow(system, kind).Load(t.Tx)
 	if err != nil || !st.Guard.GetReading() {
@@ -139,7 +155,7 @@ func advanceGuard(t *txn.Txn, system string, kind model.BrakeKind, s *model.Samp
 	}
 	next := &agentv1.Guard{Reading: true, Fields: st.Guard.Fields}
 	switch settled := st.Guard.SettledMillis; {
-	case 100*countUnread(s, st.Guard) > noisePercent*s.Size:
+	case 100*countUnread(s, st.Guard) > noisePercent*s.Size: // the statement still shows, so SettledMillis is reset
 	case settled == 0 || settled > t.Now:
 		next.SettledMillis = t.Now
 	case state.ListedMillis < settled:
@@ -157,8 +173,8 @@ func advanceGuard(t *txn.Txn, system string, kind model.BrakeKind, s *model.Samp
 	return brakeRow(system, kind).Put(t.Tx, st)
 }
 
-// hasPendingDelete reports whether the delete of a linked row has not reached the brake yet, because its read has failed
-// or the row may still appear under another key.
+// hasPendingDelete reports whether a linked row was deleted, and that delete has not reached the brake yet. The row's read may
+// have failed, or the agent may be waiting for the row to appear under another key.
 func hasPendingDelete(t *txn.Txn, system string) (bool, error) {
 	return hasKeyItem(t, system, func(key connectors.Key) (bool, error) {
 		if deleted, err := HasTombstone(t, system, key); err != nil || !deleted {
@@ -173,7 +189,7 @@ func hasPendingDelete(t *txn.Txn, system string) (bool, error) {
 	})
 }
 
-// countUnread returns how many rows of a sample may have been changed by the statement of a guard, and are not read yet.
+// countUnread returns how many rows of a sample may have been changed by a guard's statement, and have not been read yet.
 func countUnread(s *model.Sample, guard *agentv1.Guard) (n int) {
 	if len(guard.Fields) == 0 {
 		return s.Missing
@@ -200,7 +216,8 @@ func MassEditedFields(t *txn.Txn, system string) ([]string, error) {
 	return st.GetGuard().GetFields(), err
 }
 
-// ApproveStatement lets the rest of a guard's statement pass. It does nothing to another brake.
+// ApproveStatement lets the remaining rows of a guard's statement pass. It does nothing unless the brake is a guard that is
+// reading.
 func ApproveStatement(t *txn.Txn, system string, kind model.BrakeKind) error {
 	st, err := brakeRow(system, kind).Load(t.Tx)
 	if err != nil || !st.Guard.GetReading() {
@@ -216,9 +233,9 @@ type GuardState uint8
 // The values of GuardState.
 const (
 	NoGuard       GuardState = iota // the brake has not engaged, or did so at an hourly limit
-	GuardStopping                   // it holds the rows of its statement as they are read
-	GuardApproved                   // it lets the rest of its statement pass
-	GuardRead                       // its statement has been read, and may still have holds
+	GuardStopping                   // the guard holds the rows of its statement as they are read
+	GuardApproved                   // the guard lets the rest of its statement pass
+	GuardRead                       // the statement's rows have been read, and may still have holds
 )
 
 // GuardStateOf returns the state of a brake as a guard.

@@ -15,7 +15,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// maxList limits the result of List.
+// This file opens, closes and lists holds. See [model.Hold] for what a hold contains.
+
+// maxList limits the result of ListHolds.
 const maxList = 1000
 
 // ListHolds returns up to maxList holds of a system, or of all systems if system is "".
@@ -36,7 +38,8 @@ func HoldsOfRecord(tx store.Tx, system string, record crdt.RecordID) ([]model.Ho
 	return lists.Map(s.Open, func(h *model.Hold) model.Hold { return *h }), err
 }
 
-// LinkHolds closes the holds that a shared and a local record had while unlinked, and gives the local key to those of the fields.
+// LinkHolds updates the holds when a shared record is linked to a local key. It closes the whole-record holds that the shared
+// record and the local record had while they were unlinked. It adds the local key to the shared record's remaining holds.
 func LinkHolds(t *txn.Txn, system string, record crdt.RecordID, key connectors.Key) error {
 	if holdRows.IsKnownEmpty(t.Tx) {
 		return nil
@@ -62,19 +65,20 @@ func LinkHolds(t *txn.Txn, system string, record crdt.RecordID, key connectors.K
 	return nil
 }
 
-// LoadHold is Get within a step.
+// LoadHold is [GetHold] within a step.
 func LoadHold(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (model.Hold, bool, error) {
 	return GetHold(t.Tx, system, record, field)
 }
 
-// GetHold returns the hold of a field, or of the whole record if field is "".
+// GetHold returns the hold of a field, or of the whole record if field is "". ok is false if there is no such hold.
 func GetHold(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) (h model.Hold, ok bool, err error) {
 	s, err := LoadHolds(tx, system, record)
 	h, ok = s.Hold(field)
 	return h, ok, err
 }
 
-// OpenHold opens a hold, replacing any on the same field; see [model.Holds.With].
+// OpenHold opens a hold, which replaces any hold on the same field; see [model.Holds.With]. Only a change produces a journal
+// line or a notice, so callers may open the same hold at every read.
 func OpenHold(t *txn.Txn, h model.Hold) error {
 	s, err := LoadHolds(t.Tx, h.System, h.Record)
 	if err != nil {
@@ -86,6 +90,7 @@ func OpenHold(t *txn.Txn, h model.Hold) error {
 	}
 	t.SpendRow()
 	same := ok && old.Code == h.Code
+	// The hold counts as new if its code has changed, or if an operator's acknowledgment or skip was for another version.
 	renewed := !same || old.Version != h.Version && s.Decision(h.Field).Resolves(&old)
 	if renewed {
 		journalHold(t, journal.Held, &h)
@@ -114,7 +119,7 @@ func CloseHold(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field
 	if err != nil || !ok {
 		return err
 	}
-	h := found // only this is on the heap
+	h := found // the copy escapes to the heap, so that found does not and the early return allocates nothing
 	t.SpendRow()
 	journalHold(t, journal.HoldClosed, &h)
 	if !h.Quiet {
@@ -170,8 +175,8 @@ func journalHold(t *txn.Txn, kind journal.Kind, h *model.Hold) {
 	t.AddJournalLine(sys.Binding.Pact(), h.Record, l)
 }
 
-// LocalNumber returns the number that users see ("OPS-12") of the local record of h, as
-// last read. It returns "" if that record has no number or was never read.
+// LocalNumber returns the number that users see, such as "OPS-12", for the local record of h. It is the number from the last
+// read. LocalNumber returns "" if the record has no number or was never read.
 func LocalNumber(tx store.Tx, h *model.Hold) (string, error) {
 	sh, err := txn.New(tx, nil, 0).ShadowByKey(h.System, h.Key) // h.Record may be a comment or a file
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// CountAlerting counts the holds that need an operator: those that are not quiet and have no
-// Resolution. keyParts is empty for all holds, or a system, or a system and a code. It reads one
-// row per cause rather than one per hold, because a brake may hold a million records.
+// CountAlerting counts the holds that need an operator. These are the holds that are neither quiet, nor acknowledged, nor
+// skipped. keyParts narrows the count: it is empty for all holds, or a system, or a system and a code. CountAlerting reads one
+// row per cause rather than one row per hold, because a brake may hold a million records.
 func CountAlerting(tx store.Tx, keyParts ...string) (n int, err error) {
 	err = table.AlertCounts.Range(keyParts...).Scan(tx, func(_ table.Key, count *agentv1.AlertCount) error {
 		n += int(count.Holds)
@@ -23,17 +23,18 @@ func CountAlerting(tx store.Tx, keyParts ...string) (n int, err error) {
 	return n, err
 }
 
-// CountAlertingByCode is like CountAlerting for all holds. It omits the codes that have none.
+// CountAlertingByCode counts the alerting holds of all systems by code. It omits the codes without such holds.
 func CountAlertingByCode(tx store.Tx) (map[string]uint32, error) {
 	return countAlertingBy[uint32](tx, 1)
 }
 
-// CountAlertingByCause is like CountAlertingByCode, by [Hold.Cause].
+// CountAlertingByCause is like CountAlertingByCode, but counts by [model.Hold.Cause].
 func CountAlertingByCause(tx store.Tx) (map[string]int, error) {
 	return countAlertingBy[int](tx, 2)
 }
 
-// countAlertingBy sums the rows of AlertCounts by one part of their key.
+// countAlertingBy sums the rows of AlertCounts by one part of their key. The parts are the system (0), the code (1) and the
+// cause (2).
 func countAlertingBy[N int | uint32](tx store.Tx, part int) (map[string]N, error) {
 	counts := map[string]N{}
 	return counts, table.AlertCounts.Range().Scan(tx, func(key table.Key, count *agentv1.AlertCount) error {
@@ -46,21 +47,23 @@ func countAlertingBy[N int | uint32](tx store.Tx, part int) (map[string]N, error
 
 // HoldGroup summarizes the holds that have one cause.
 type HoldGroup struct {
-	Cause    string // see Hold.Cause
+	Cause    string // see model.Hold.Cause
 	System   string
-	Field    crdt.Field // see Hold.PactField; "" for whole records and brakes
+	Field    crdt.Field // see model.Hold.PactField; "" for whole records and brakes
 	Code     string
 	Outgoing bool
-	Holds    int // number of holds
-	Resolved int // of these, acknowledged or skipped
-	Skipped  int // of the resolved holds, skipped
-	Quiet    int // of all holds, quiet
-	// OldestMillis is when the oldest hold was opened. Example is that hold.
+	Holds    int // the number of all holds in the group
+	Resolved int // the number of holds that are acknowledged or skipped, and not quiet
+	Skipped  int // the number of resolved holds that are skipped
+	Quiet    int // the number of quiet holds
+	// OldestMillis is when the oldest hold was opened.
 	OldestMillis int64
+	// Example is the oldest hold.
 	Example      model.Hold
 	NewestMillis int64 // when the newest hold was opened
-	// Pending counts the quiet holds that are neither intended nor resolved. OldestPending is one of them.
-	Pending       int
+	// Pending counts the quiet holds that are neither the intended effect of a setting, nor acknowledged or skipped.
+	Pending int
+	// OldestPending is the oldest of the pending holds.
 	OldestPending model.Hold
 }
 
@@ -93,6 +96,7 @@ func HoldGroups(tx store.Tx) ([]HoldGroup, error) {
 	return out, err
 }
 
+// add counts h in the group. d is the last decision on the field of h.
 func (g *HoldGroup) add(h *model.Hold, d model.Decision) {
 	if g.Holds == 0 || h.SinceMillis < g.OldestMillis {
 		g.OldestMillis, g.Example = h.SinceMillis, *h

@@ -10,10 +10,12 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// maxForgotten limits the decisions of a system that one ForgetRetries deletes.
+// This file stores the decisions on holds: an operator may acknowledge a hold, skip its change, or have the change tried again.
+
+// maxForgotten limits the decisions that one call of ForgetRetries deletes.
 const maxForgotten = 256
 
-// DecisionOn returns the last decision on the field of h, or zero. It may be about an earlier hold.
+// DecisionOn returns the last decision on the field of h, or zero. The decision may be about an earlier hold on that field.
 func DecisionOn(tx store.Tx, h *model.Hold) (model.Decision, error) {
 	s, err := LoadHolds(tx, h.System, h.Record)
 	return s.Decision(h.Field), err
@@ -25,13 +27,14 @@ func IsSkipped(tx store.Tx, h *model.Hold) (bool, error) {
 	return d.Skips(h), err
 }
 
-// ExplainHold returns the result of [model.Hold.Explain].
+// ExplainHold returns a difference that a verification has found, with the reason that h gives for it; see [model.Hold.Explain].
 func ExplainHold(tx store.Tx, d verified.Difference, h *model.Hold) (verified.Difference, error) {
 	decision, err := DecisionOn(tx, h)
 	return h.Explain(d, decision), err
 }
 
-// Decide stores a decision on a field of a record, whose hold need not be open. The kind model.Undecided deletes the last one.
+// Decide stores a decision on a field of a record. The field need not have an open hold. A decision of the kind model.Undecided
+// deletes the field's last decision.
 func Decide(t *txn.Txn, system string, record crdt.RecordID, d model.Decision) error {
 	return changeHolds(t, system, record, d.Field, func(s model.Holds) model.Holds { return s.WithDecision(d) })
 }
@@ -44,7 +47,7 @@ func CloseForRetry(t *txn.Txn, h *model.Hold) error {
 	return Decide(t, h.System, h.Record, h.Release(t.Now))
 }
 
-// ForgetRetries deletes the decisions of a system that have no more effect.
+// ForgetRetries deletes a system's decisions of the kind model.Retried that are too old to have any effect.
 func ForgetRetries(t *txn.Txn, system string) error {
 	until := wait.Until{Owner: system, Event: wait.Forgotten}
 	first, err := until.First(t.Tx, maxForgotten)
@@ -57,7 +60,8 @@ func ForgetRetries(t *txn.Txn, system string) error {
 	return err
 }
 
-// SetSearch stores the progress of a refused create, or deletes it if search is nil.
+// SetSearch stores the progress of finding the fields without which the system accepts a refused create. If search is nil, it
+// deletes the progress.
 func SetSearch(t *txn.Txn, system string, record crdt.RecordID, search *agentv1.CreateSearch) error {
 	if s, err := LoadHolds(t.Tx, system, record); err != nil || s.Search == nil && search == nil {
 		return err
@@ -65,7 +69,7 @@ func SetSearch(t *txn.Txn, system string, record crdt.RecordID, search *agentv1.
 	return changeHolds(t, system, record, "", func(s model.Holds) model.Holds { s.Search = search; return s })
 }
 
-// limitationID is the pseudo-record whose decisions are those of [AcceptLimitation].
+// limitationID is the ID of a pseudo-record, under which [AcceptLimitation] stores its decisions.
 var limitationID = crdt.RecordID([]byte("limitations-----"))
 
 // AcceptLimitation stores that an operator accepts that a system cannot store or return a field or collection of the pact.
@@ -84,7 +88,7 @@ func IsLimitationAccepted(tx store.Tx, system string, f crdt.Field) (bool, error
 	return s.Decision(f).Kind == model.Acknowledged, err
 }
 
-// DropApproval deletes the approval of a record's change that has been applied.
+// DropApproval deletes the approval of a change to a whole record, after the change has been applied.
 func DropApproval(t *txn.Txn, system string, record crdt.RecordID) error {
 	if s, err := LoadHolds(t.Tx, system, record); err != nil || s.Approval("").Kind != model.Approved {
 		return err

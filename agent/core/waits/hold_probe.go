@@ -14,10 +14,13 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// The refusals of one kind of write form a group, because they often have one cause. A group retries
-// one hold at a time as a probe, so its cost does not depend on its size. Each retry that succeeds
-// releases a few more. If the cause is gone for all, that empties the group in a few rounds. If it was
-// gone for one, little is wasted.
+// Refused writes of the same kind form a group, because they often have one cause. For example, all comments are denied if the
+// agent's account has lost its right to comment. A group retries one hold at a time as a probe, so the cost of a group does
+// not depend on its size. Each retry that succeeds releases a few more holds, which means that their writes are retried too.
+// If the cause is gone for all holds, that empties the group in a few rounds. If it was gone for only one hold, little is
+// wasted.
+//
+// [AdvanceRefusals] starts the probes that are due.
 
 const (
 	// The delay between probes grows with the time since the group's newest refusal, within these limits.
@@ -28,12 +31,13 @@ const (
 	releasesPerSuccess = 4
 	// restartProbes is how many holds of each group ProbeAll releases.
 	restartProbes = 16
-	// Hint starts at most hintBurst probes of a group at once, and then one per hintIntervalMillis.
+	// HintRefusals starts at most hintBurst probes of a group at once, and then one probe per hintIntervalMillis.
 	hintBurst, hintIntervalMillis = 3, 5 * 60 * 1000
 )
 
 const deniedPrefix, invalidPrefix, blockedPrefix = "denied ", "invalid ", "blocked "
 
+// groupOf returns the name of a refusal's group: the kind of refusal and the field or collection, as in "denied comments".
 func groupOf(c model.RefusalCause) string {
 	if c.Denied {
 		return deniedPrefix + c.Subject
@@ -52,7 +56,8 @@ func probeDelay(group string, ageMillis int64) int64 {
 	return min(max(ageMillis, minInvalidDelay.Milliseconds()), maxInvalidDelay.Milliseconds())
 }
 
-// joinGroup schedules the next probe of the group of h, and the timer of h.
+// joinGroup creates the group of h if it is new, and schedules the group's next probe. It also schedules the timer of h, which
+// is the hold's own time for a retry or an alert.
 func joinGroup(t *txn.Txn, h *model.Hold) error {
 	return UpdateSystemState(t, h.System, func(st *SystemState) {
 		r := &h.Refusal
@@ -70,7 +75,7 @@ func joinGroup(t *txn.Txn, h *model.Hold) error {
 	})
 }
 
-// advanceAt makes [AdvanceRefusals] do its work at atMillis, or earlier, unless that is 0.
+// advanceAt makes [AdvanceRefusals] do its work no later than atMillis. It does nothing if atMillis is 0.
 func advanceAt(st *SystemState, atMillis int64) {
 	if atMillis != 0 && (st.RetryMillis == 0 || atMillis < st.RetryMillis) {
 		st.RetryMillis = atMillis
@@ -83,7 +88,8 @@ func HasRefusals(t *txn.Txn, system string) (bool, error) {
 	return err == nil && st.RetryMillis != 0, err
 }
 
-// updateGroups calls change for each group of a system. If that returns true, the group is advanced at once.
+// updateGroups calls change for each group of a system. If any call returns true, the work of [AdvanceRefusals] becomes due at
+// once.
 func updateGroups(t *txn.Txn, system string, change func(g *agentv1.RefusalGroup) bool) error {
 	if found, err := HasRefusals(t, system); err != nil || !found {
 		return err
@@ -107,8 +113,9 @@ func noteSuccess(t *txn.Txn, h *model.Hold) error {
 	})
 }
 
-// HintRefusals probes the groups whose cause may be gone because one of subjects has changed in some record; see
-// Cause.Subject. wrote means that the agent made that change, which also tests the account's rights.
+// HintRefusals probes the groups whose cause may be gone, because one of subjects has just changed in some record. A subject is
+// a field or a collection, as in model.RefusalCause. wrote is true if the agent itself has made the change. That shows that its
+// account may write, so all groups of denied writes are probed too.
 func HintRefusals(t *txn.Txn, system string, wrote bool, subjects ...string) error {
 	return updateGroups(t, system, func(g *agentv1.RefusalGroup) bool {
 		_, subject, _ := strings.Cut(g.Name, " ")
@@ -128,7 +135,7 @@ func HintRefusals(t *txn.Txn, system string, wrote bool, subjects ...string) err
 	})
 }
 
-// ProbeAll retries some holds of each group at once. It is for a start, a reload and the end of an outage.
+// ProbeAll retries some holds of each group at once. It is called after a start, after a reload, and at the end of an outage.
 func ProbeAll(t *txn.Txn, system string) error {
 	return updateGroups(t, system, func(g *agentv1.RefusalGroup) bool {
 		g.Releases = max(g.Releases, restartProbes)
@@ -164,6 +171,8 @@ func AdvanceRefusals(t *txn.Txn, system string) error {
 	return nil
 }
 
+// advanceNow handles the expired timers of a system's holds, and releases the due holds of each group. It then drops the groups
+// that are no longer needed, and stores when there is work again.
 func advanceNow(t *txn.Txn, system string) error {
 	var groups []*agentv1.RefusalGroup
 	if err := UpdateSystemState(t, system, func(st *SystemState) { st.RetryMillis, groups = 0, slices.Clone(st.Groups) }); err != nil {
@@ -193,7 +202,8 @@ func advanceNow(t *txn.Txn, system string) error {
 	})
 }
 
-// fireTimers handles the first holds whose timer has expired, and returns when the next one does, or 0.
+// fireTimers handles up to maxReleases holds whose timers have expired. It returns when the next timer expires, or 0 if there is
+// no further timer.
 func fireTimers(t *txn.Txn, system string) (nextMillis int64, err error) {
 	for range maxReleases {
 		first, err := listWaiting(t, wait.Until{Owner: system, Event: wait.Timer}, 1)
@@ -210,6 +220,9 @@ func fireTimers(t *txn.Txn, system string) (nextMillis int64, err error) {
 	return t.Now, nil
 }
 
+// fireTimer handles a hold whose timer has expired. If the timer was for a retry, it releases the hold. Otherwise the hold's
+// quiet period is over, and the hold begins to alert. A write that another record blocks stays quiet for longer while the agent
+// has a backlog, because the change that unblocks the write may be in that backlog.
 func fireTimer(t *txn.Txn, h model.Hold) error {
 	if r := &h.Refusal; !r.Due && r.RetryMillis == timerMillis(r) {
 		r.RetryMillis = 0
@@ -230,12 +243,15 @@ func fireTimer(t *txn.Txn, h model.Hold) error {
 		return err
 	}
 	if h.IsRefusedCreate() || h.IsRefusedEntry() {
-		return enqueueKeyOrRecord(t, h.System, h.Refusal.Parent) // to alert the records that wait for this one, or to write the comments that do
+		// Process the record again. After a refused create, that makes the holds of the records that wait for it alert. After a
+		// refused entry, it writes the comments that wait for the entry.
+		return enqueueKeyOrRecord(t, h.System, h.Refusal.Parent)
 	}
 	return nil
 }
 
-// advanceGroup releases the holds that are due in a group, and reports whether the group is still needed.
+// advanceGroup releases the holds that are due in a group. needed is false if a probe has found the group empty, and no recent
+// hint must be remembered.
 func advanceGroup(t *txn.Txn, system string, g *agentv1.RefusalGroup) (needed bool, err error) {
 	probing := !IsNotYetDue(t, g.ProbeMillis)
 	if probing {
@@ -262,7 +278,7 @@ func advanceGroup(t *txn.Txn, system string, g *agentv1.RefusalGroup) (needed bo
 	return len(waiting) > 0 || !probing || IsNotYetDue(t, g.HintedMillis), nil
 }
 
-// HintAfterWrite probes the refused writes that resemble the successful write in.
+// HintAfterWrite probes the groups of refused writes that resemble a write that has succeeded. in is the successful write.
 func HintAfterWrite(t *txn.Txn, system string, in *plan.Intent) error {
 	if found, err := HasRefusals(t, system); err != nil || !found {
 		return err

@@ -12,17 +12,21 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// The hold of a write that the system refused is retried without an operator. It stays open during
-// a retry, so that a second refusal repeats no alert and no note. A hold is retried when its record
-// changes (this file), and as a member of its group (probe.go).
+// When a system refuses a write, [Refuse] opens a hold, and the agent retries the write without an operator. The hold stays open
+// during a retry, so that a second refusal repeats no alert and no note. A write is retried when its record changes (this file),
+// and when it has its turn among the refusals of the same kind, which are its group (hold_probe.go).
+//
+// A write is blocked if a change of another record may remove the cause, as when an order arrives before its customer. A
+// blocked write is also retried on a timer of its own.
 
 const (
 	// blockedWaitMillis is how long a blocked write is repeated before its hold alerts. The changes of
 	// different records arrive in no particular order, and a delete takes about ten seconds longer than an edit.
 	blockedWaitMillis = 45 * 1000
-	// maxBlockedWaitMillis replaces that limit while the agent has a backlog, which may hold the other change.
+	// maxBlockedWaitMillis replaces blockedWaitMillis while the agent has a backlog, which may contain the change that unblocks
+	// the write.
 	maxBlockedWaitMillis = 60 * 60 * 1000
-	// The delay between the retries of a blocked write doubles from the first to the second.
+	// The delay between the retries of a blocked write starts at the minimum, and doubles up to the maximum.
 	minBlockedDelayMillis, maxBlockedDelayMillis = 2 * 1000, 512 * 1000
 	// retryDurationMillis is how long after its own retry time a hold stays quiet if the retry has no result.
 	retryDurationMillis = 15 * 1000
@@ -30,15 +34,15 @@ const (
 	maxReleases = 64
 )
 
-// Refuse opens or renews the hold of a refused write, and schedules its retry. The hold is quiet for
-// the system's RefusalGrace, or forever if h.Quiet is set.
+// Refuse opens or renews the hold of a refused write, and schedules its retry. The hold is usually quiet for the system's
+// RefusalGrace, and alerts after that. It alerts at once if c.Urgent is set. It never alerts if h.Quiet is set.
 func Refuse(t *txn.Txn, h model.Hold, c model.RefusalCause) error {
 	s, err := LoadHolds(t.Tx, h.System, h.Record)
 	if err != nil {
 		return err
 	}
 	old, _ := s.Hold(h.Field)
-	if c.Blocked && old.Version != h.Version { // another value has its own wait
+	if c.Blocked && old.Version != h.Version { // a new version does not inherit the waiting time of the old version
 		if err := CloseHold(t, h.System, h.Record, h.Field); err != nil {
 			return err
 		}
@@ -49,7 +53,8 @@ func Refuse(t *txn.Txn, h model.Hold, c model.RefusalCause) error {
 		since = s.Without(h.Field).OpeningTime(&h, t.Now)
 	}
 	h.Refusal = nextRefusal(&old, &h, c, t.Now)
-	if !h.Quiet && !c.Urgent && !t.IsPreview() && (old.Quiet || !old.IsRefusal()) {
+	wasAlerting := old.IsRefusal() && !old.Quiet
+	if !h.Quiet && !c.Urgent && !t.IsPreview() && !wasAlerting {
 		h.Refusal.AlertMillis = alertTime(&old, &h, since, t.Config.Systems[h.System].RefusalGrace.Milliseconds(), t.Now)
 		h.Quiet = h.Refusal.AlertMillis != 0
 	}
@@ -62,7 +67,7 @@ func Refuse(t *txn.Txn, h model.Hold, c model.RefusalCause) error {
 	return joinGroup(t, &h)
 }
 
-// nextRefusal returns the state of h, which replaces the hold old, without AlertMillis. old may be zero.
+// nextRefusal returns the retry state for h, except for AlertMillis. old is the hold that h replaces, and may be zero.
 func nextRefusal(old, h *model.Hold, c model.RefusalCause, nowMillis int64) model.Refusal {
 	r := model.Refusal{Group: groupOf(c), Parent: c.Parent, FirstMillis: nowMillis, LastMillis: nowMillis}
 	if old.IsRefusal() && old.Version == h.Version {
@@ -80,8 +85,9 @@ func nextRefusal(old, h *model.Hold, c model.RefusalCause, nowMillis int64) mode
 	return r
 }
 
-// blockedRetryTime returns when a write is repeated that has been blocked for ageMillis. It is a multiple of the
-// delay, so that the halves of a swap meet in one batch however far apart they arrived.
+// blockedRetryTime returns when to repeat a write that has been blocked for ageMillis. The time is a multiple of the delay, so
+// that blocked writes are retried together. If two rows swap a unique value, their writes thus meet in one batch, however far
+// apart they arrived.
 func blockedRetryTime(ageMillis, nowMillis int64) int64 {
 	delay := int64(minBlockedDelayMillis)
 	for delay < maxBlockedDelayMillis && 4*delay <= ageMillis {
@@ -90,10 +96,12 @@ func blockedRetryTime(ageMillis, nowMillis int64) int64 {
 	return (nowMillis/delay + 1) * delay
 }
 
+// isBlocked reports whether a change of another record may remove the cause of a refusal.
 func isBlocked(r *model.Refusal) bool { return strings.HasPrefix(r.Group, blockedPrefix) }
 
-// alertTime returns when h, which has been open since sinceMillis, starts to alert. It returns 0 if that
-// is now. A hold with a retry of its own is quiet until the first one has failed.
+// alertTime returns when h starts to alert, or 0 if it alerts now. old is the hold that h replaces. The usual time is
+// graceMillis after sinceMillis, when the hold was opened. A blocked write stays quiet for at least blockedWaitMillis. Any other
+// hold with a retry time of its own stays quiet until its first retry has had time to fail.
 func alertTime(old, h *model.Hold, sinceMillis, graceMillis, nowMillis int64) int64 {
 	at := min(sinceMillis, nowMillis) + graceMillis
 	retried := old.IsRefusal() && old.Version == h.Version && old.Refusal.RetryMillis == 0
@@ -108,8 +116,8 @@ func alertTime(old, h *model.Hold, sinceMillis, graceMillis, nowMillis int64) in
 	return at
 }
 
-// Release retries the write of a refusal's hold, which stays open. It reports false if the write is due
-// already, was skipped by an operator, or must still wait for the effect of its last attempt.
+// Release retries the refused write that h holds. The hold stays open. Release reports whether it has queued the retry. It
+// reports false if the write is due already, was skipped by an operator, or must still wait for the effect of its last attempt.
 func Release(t *txn.Txn, h model.Hold) (bool, error) {
 	if !h.MayRelease(t.Now) {
 		return false, nil
@@ -146,24 +154,28 @@ func WaitingRefusals(t *txn.Txn, system string, record crdt.RecordID) ([]model.H
 	return listWaiting(t, untilChanged(system, record), maxReleases)
 }
 
-// watchRecord prepares [ReleaseIfChanged] for the record of h. A failed retry forgets the record's
-// state, because the attempt itself may have changed it.
+// watchRecord marks the record of h, so that [ReleaseIfChanged] retries the write when the record changes. retried is true if
+// the refused write was itself a retry. The record's stored state is then forgotten, because the attempt may have changed the
+// record. unverified is true if the system may have blamed the wrong field. The next read then counts as a change.
 func watchRecord(t *txn.Txn, h *model.Hold, retried, unverified bool) error {
 	return changeHolds(t, h.System, h.Refusal.Parent, "", func(s model.Holds) model.Holds {
 		if s.Watched = true; retried {
 			s.State = ""
 		} else if unverified {
-			s.State = "?" // equals no state of a record
+			s.State = "?" // differs from every real state
 		}
 		return s
 	})
 }
 
-// ReleaseIfChanged must be called after each read of a linked record that is watched. It retries the record's refused
-// writes if its state differs from that after the last attempt. busy means that the record has an open write, which goes first.
+// ReleaseIfChanged must be called after each read of a linked record that is watched because of a refused write. state
+// identifies the content that was read. If it differs from the record's state after the last attempt, the refused writes are
+// retried, because a user may have removed the cause. If no state is stored yet, state is only stored. busy is true if the
+// record has an open write, which must end before the retry.
 func ReleaseIfChanged(t *txn.Txn, system string, record crdt.RecordID, state string, busy bool) error {
 	before, err := LoadHolds(t.Tx, system, record)
-	if err != nil || !before.Watched || before.State == state || before.State != "" && busy {
+	waitsForWrite := before.State != "" && busy
+	if err != nil || !before.Watched || before.State == state || waitsForWrite {
 		return err
 	}
 	waiting, err := untilChanged(system, record).IsAwaited(t.Tx)
@@ -182,8 +194,9 @@ func ReleaseIfChanged(t *txn.Txn, system string, record crdt.RecordID, state str
 	return ReleaseRecord(t, system, record)
 }
 
-// rank orders the probes of a group. Holds that do not alert yet go first, in turn. The others follow by
-// their number of retries, the newest first, so that old holds cannot hide the end of an outage.
+// rank returns the sort key that orders the probes of a group, the lowest first. Holds that do not alert yet go first, beginning
+// with the hold that was tried longest ago. The other holds follow, those with the fewest retries first. Among holds with
+// equally many retries, the latest refusal goes first. So old holds that always fail cannot hide the end of an outage.
 func rank(r *model.Refusal) uint64 {
 	const timeBits = 44
 	last := uint64(max(r.LastMillis, 0)) % (1 << timeBits)
@@ -193,16 +206,20 @@ func rank(r *model.Refusal) uint64 {
 	return (min(r.Retries, math.MaxUint16)+2)<<timeBits - last - 1
 }
 
-// timerMillis returns when the hold needs attention, or 0.
+// timerMillis returns when a hold's timer expires: at its own retry time or at the end of its quiet period, whichever is
+// earlier. The retry time does not count if the write is already due. The result is 0 if the hold has no timer.
 func timerMillis(r *model.Refusal) int64 {
-	if r.Due || r.RetryMillis == 0 || r.AlertMillis != 0 && r.AlertMillis < r.RetryMillis {
+	awaitsRetry := !r.Due && r.RetryMillis != 0
+	alertsFirst := r.AlertMillis != 0 && r.AlertMillis < r.RetryMillis
+	if !awaitsRetry || alertsFirst {
 		return r.AlertMillis
 	}
 	return r.RetryMillis
 }
 
-// waitsOfRefusal returns the rows of the waits of h, if that is a refusal: for its timer, for a change of its record, and for its
-// turn in its group. Those that were tried longest ago come first in the second.
+// waitsOfRefusal returns the rows that record what a refused write waits for. There are up to three: for its timer, for a change
+// of its record, and for its turn in its group. Among the writes that wait for a change of one record, the write that was tried
+// longest ago comes first. The result is empty if h is not the hold of a refused write.
 func waitsOfRefusal(h *model.Hold) (rows []table.Row[*agentv1.Wait]) {
 	r, subject := &h.Refusal, subjectOf(h.Record, h.Field)
 	if at := timerMillis(r); at != 0 {
@@ -217,7 +234,8 @@ func waitsOfRefusal(h *model.Hold) (rows []table.Row[*agentv1.Wait]) {
 	return rows
 }
 
-// listWaiting returns the first n refusals that wait for an event.
+// listWaiting returns the holds of the first n refused writes that wait for the event until. It deletes the waits whose holds
+// are gone.
 func listWaiting(t *txn.Txn, until wait.Until, n int) (all []model.Hold, err error) {
 	first, err := until.First(t.Tx, n)
 	if err != nil {
@@ -226,7 +244,7 @@ func listWaiting(t *txn.Txn, until wait.Until, n int) (all []model.Hold, err err
 	for _, w := range first {
 		record, f := parseSubject(w.Subject)
 		h, _, err := LoadHold(t, until.Owner, record, f)
-		if err == nil && !h.IsRefusal() { // its row was erased
+		if err == nil && !h.IsRefusal() { // the hold was erased
 			err = until.At(w.Order, w.Subject).Delete(t.Tx)
 		} else {
 			all = append(all, h)
@@ -238,10 +256,12 @@ func listWaiting(t *txn.Txn, until wait.Until, n int) (all []model.Hold, err err
 	return all, nil
 }
 
+// untilChanged names the event that a record changes.
 func untilChanged(system string, record crdt.RecordID) wait.Until {
 	return wait.Until{Owner: system, Event: wait.Changed, Target: table.ID(record)}
 }
 
+// untilProbed names the event that a hold has its turn in a group.
 func untilProbed(system, group string) wait.Until {
 	return wait.Until{Owner: system, Event: wait.Probed, Target: group}
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file stores holds. Each record or entry has one row with all its holds and decisions. Two indexes are derived from these
+// rows: the counts of alerting holds, and the waits that trigger retries.
+
 var holdRows = table.Convert(table.Holds, encodeHolds, decodeHolds).Buffered()
 
 // LoadHolds returns the holds of a record or entry, and the decisions on them.
@@ -26,9 +29,9 @@ func LoadHolds(tx store.Tx, system string, record crdt.RecordID) (s model.Holds,
 	return s, err
 }
 
-// nameHolds fills in the part of decoded holds that is in their row's key.
+// nameHolds sets System and Record in decoded holds. These two fields are stored only in the row's key.
 func nameHolds(s model.Holds, system string, record crdt.RecordID) {
-	if len(s.Open) == 0 || s.Open[0].System != "" { // the row was in the buffer
+	if len(s.Open) == 0 || s.Open[0].System != "" { // a row from the buffer has them already
 		return
 	}
 	for _, h := range s.Open {
@@ -36,8 +39,8 @@ func nameHolds(s model.Holds, system string, record crdt.RecordID) {
 	}
 }
 
-// changeHolds stores the result of change for a record. No other function writes those rows. It keeps the counts of
-// alerts and the waits of the given field in step with its hold and decision.
+// changeHolds replaces the holds of a record with the result of change. No other function writes the rows of holds. change may
+// alter the hold and the decision of the field f only, because the indexes are updated only for that field.
 func changeHolds(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field, change func(model.Holds) model.Holds) error {
 	old, err := LoadHolds(t.Tx, system, record)
 	if err != nil {
@@ -56,7 +59,7 @@ func changeHolds(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field, 
 	return holdRows.At(system, table.ID(record)).Put(t.Tx, next)
 }
 
-// index adds the alert and the waits of a field if n is 1, and removes them if it is -1.
+// index adds the hold and the decision of the field f to the indexes if n is 1, and removes them if n is -1.
 func index(t *txn.Txn, system string, record crdt.RecordID, s model.Holds, f crdt.Field, n int64) error {
 	h, held := s.Hold(f)
 	d := s.Decision(f)
@@ -89,7 +92,7 @@ func index(t *txn.Txn, system string, record crdt.RecordID, s model.Holds, f crd
 	return nil
 }
 
-// subjectOf returns the subject of the waits of a hold.
+// subjectOf returns the string that identifies a hold in the rows of package wait.
 func subjectOf(record crdt.RecordID, f crdt.Field) string { return table.ID(record) + string(f) }
 
 // parseSubject reverses subjectOf.

@@ -16,6 +16,12 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file has each system's work queue. An item is a local record to read, a shared record to create, or a file to transfer.
+// Each queued item has a [WorkState]. While it waits, it also has a row in one of two lanes, which are ordered by due time:
+// the backlog for bulk loads, and the live lane for everything else. An item is issued while its call is in flight.
+//
+// The scheduler takes items with [NextItem], and every change of an item's place in the queue goes through put.
+
 // MaxStartsPerStep limits the items that one step starts, so that a large feed batch does not cause
 // a large transaction.
 const MaxStartsPerStep = 64
@@ -26,23 +32,28 @@ const maxDelay = 2 * time.Hour
 
 // WorkState is the queue state of one item.
 type WorkState struct {
-	DueMillis int64 // if Issued, when the read started
-	Issued    bool  // a Read is in flight
-	Requeue   bool  // enqueued again since it was issued
-	// Stale means that the Read in flight may return older data than was ingested since, so its
-	// result is ignored.
-	Stale     bool
-	Attempts  uint64
-	InBacklog bool // queued in the Backlog lane
+	// DueMillis is when the item is due. If Issued is true, it is when the read started.
+	DueMillis int64
+	// Issued is true while a Read is in flight.
+	Issued bool
+	// Requeue is true if the item was enqueued again while it was issued. The record is then read once more.
+	Requeue bool
+	// Stale is true if the Read in flight may return older data than the agent has processed since the Read started. Its result
+	// is then ignored.
+	Stale bool
+	// Attempts counts the failed attempts. An item with failed attempts is backing off.
+	Attempts uint64
+	// InBacklog is true if the item waits in the Backlog lane.
+	InBacklog bool
 	Cause     model.WorkCause
-	// Missing means that the item backs off because the system did not return the record.
+	// Missing is true if the item backs off because the system did not return the record.
 	Missing bool
-	// Revision is set if the next read is needed only to see this revision.
+	// Revision is set if the only purpose of the next read is to see this revision of the record.
 	Revision string
-	// Reason says what the item waits for, if that is not only its turn. It contains no field value.
+	// Reason says what the item waits for, or is "" if it only waits for its turn. It contains no field value.
 	Reason string
-	// fresh moves a recently created or changed record to the front of the backlog. It is stored
-	// only through its effect on DueMillis.
+	// fresh is true for a recently created or changed record, which goes to the front of the backlog. It is stored only through
+	// its effect on DueMillis.
 	fresh bool
 }
 
@@ -51,8 +62,8 @@ type SystemState = agentv1.SystemState
 
 var systemStates = table.SystemStates.Buffered()
 
-// LoadSystemState returns the state of a system, which is empty if none is stored. Only
-// UpdateSystemState may change it, which may also change the result of an earlier call.
+// LoadSystemState returns the state of a system, which is empty if no state is stored. The caller must not modify the result.
+// The result is not a copy, so a later UpdateSystemState may change it.
 func LoadSystemState(tx store.Tx, system string) (*SystemState, error) {
 	return systemStates.At(system).Load(tx)
 }
@@ -88,6 +99,7 @@ const (
 	Backlog Lane = true
 )
 
+// until names the event for which the items of the lane wait.
 func (l Lane) until(system string) wait.Until {
 	if l == Backlog {
 		return wait.Until{Owner: system, Event: wait.BacklogDue}
@@ -95,12 +107,16 @@ func (l Lane) until(system string) wait.Until {
 	return wait.Until{Owner: system, Event: wait.Due}
 }
 
+// dueRow returns the row that puts a waiting item in its lane.
 func dueRow(system string, state *WorkState, it model.Item) table.Row[*agentv1.Wait] {
 	return Lane(state.InBacklog).until(system).At(uint64(max(state.DueMillis, 0)), it.String())
 }
 
-// put stores state as the state of an item, or deletes the item if state is nil. old is its
-// previous state, or nil.
+// put stores state as the state of an item, or deletes the item if state is nil. old is the item's previous state, or nil if the
+// item was not queued. put also chooses the item's lane, and updates the system's counts of items.
+//
+// A fresh item of the backlog is backdated, so that it goes to the front. If it is not due yet, it is parked in the live lane
+// instead; see [Unpark].
 func put(t *txn.Txn, system string, it model.Item, old, state *WorkState) error {
 	requestScheduling(t, system)
 	if old != nil && !old.Issued {
@@ -138,12 +154,12 @@ func put(t *txn.Txn, system string, it model.Item, old, state *WorkState) error 
 	return workRow(system, it).Put(t.Tx, *state)
 }
 
-// counts returns what an item adds to SystemState.Items and to MissingItems. state is nil if it is not queued.
+// counts returns what an item adds to SystemState.Items and to SystemState.MissingItems. state is nil if the item is not queued.
 func (state *WorkState) counts() (items, missing int64) {
 	switch {
 	case state == nil:
 		return 0, 0
-	case state.Missing && !state.Issued && state.Attempts > 1: // an outage may have hidden a record just now
+	case state.Missing && !state.Issued && state.Attempts > 1: // a single failed read may be due to a brief outage
 		return 1, 1
 	}
 	return 1, 0
@@ -211,8 +227,10 @@ func IsNotYetDue(t *txn.Txn, dueMillis int64) bool {
 	return dueMillis > t.Now && dueMillis <= latestDueTime(t)
 }
 
-// NextItem returns a due item of a lane, or else the one that is due next. Items beyond
-// latestDueTime sort last but are due, and earlier items may depend on them.
+// NextItem returns a due item of a lane, or else the item that is due next. ok is false if the lane is empty.
+//
+// After the clock was set back, some items may be scheduled beyond latestDueTime. They sort last, but count as due. NextItem
+// prefers them to an item that is not due yet, because that item may depend on them.
 func NextItem(t *txn.Txn, lane Lane, system string) (it model.Item, due int64, ok bool, err error) {
 	if it, due, ok, err = firstItem(t, lane.until(system), 0); err != nil || !ok || !IsNotYetDue(t, due) {
 		return it, due, ok, err
@@ -223,6 +241,7 @@ func NextItem(t *txn.Txn, lane Lane, system string) (it model.Item, due int64, o
 	return it, due, true, nil
 }
 
+// firstItem returns the first item of a lane whose due time is at least fromMillis. ok is false if there is no such item.
 func firstItem(t *txn.Txn, until wait.Until, fromMillis int64) (it model.Item, due int64, ok bool, err error) {
 	first, err := until.From(t.Tx, uint64(fromMillis), 1)
 	if err != nil || len(first) == 0 {
@@ -275,7 +294,7 @@ func ReadPending(tx store.Tx, system string, key connectors.Key) (bool, error) {
 	return workRow(system, model.KeyItem(key)).Exists(tx)
 }
 
-// ReadPendingBy is like [ReadPending], but leaves out a first attempt that is scheduled after atMillis.
+// ReadPendingBy is like [ReadPending], but ignores a read that has not failed yet and is scheduled after atMillis.
 func ReadPendingBy(tx store.Tx, system string, key connectors.Key, atMillis int64) (bool, error) {
 	state, pending, err := workRow(system, model.KeyItem(key)).Get(tx)
 	return pending && (state.Attempts > 0 || state.DueMillis <= atMillis), err
@@ -287,7 +306,8 @@ func FileWaits(tx store.Tx, system string, key connectors.Key, nowMillis int64) 
 	return pending && !state.Issued && state.Attempts == 0 && state.DueMillis > nowMillis && state.Reason == model.ReasonFileWaits, err
 }
 
-// HashesFiles reports whether the first download of one of a record's files is queued or running.
+// HashesFiles reports whether any file of a record is queued to be read and hashed, or is being read, and has had no failed
+// attempt.
 func HashesFiles(tx store.Tx, system string, rec *connectors.Record) (bool, error) {
 	for _, file := range rec.Attachments() {
 		state, queued, err := workRow(table.TransferQueue(system), model.ReadFileItem(rec.Key, file.Key)).Get(tx)
@@ -301,7 +321,7 @@ func HashesFiles(tx store.Tx, system string, rec *connectors.Record) (bool, erro
 	return false, nil
 }
 
-// Unqueued returns those of keys for which no read is pending.
+// Unqueued returns the keys for which no read is pending.
 func Unqueued(tx store.Tx, system string, keys []connectors.Key) ([]connectors.Key, error) {
 	if st, err := LoadSystemState(tx, system); err != nil || st.Items == 0 {
 		return keys, err
@@ -312,8 +332,8 @@ func Unqueued(tx store.Tx, system string, keys []connectors.Key) ([]connectors.K
 	})
 }
 
-// SharedRecords returns the shared records, linked or not, among the first limit items of a system, except for
-// those that only a sweep checks. more means that there are further items.
+// SharedRecords returns the IDs of the shared records that the first limit items of a system are about. It leaves out unlinked
+// local records, and the records that only a sweep checks. more is true if the queue has further items.
 func SharedRecords(tx store.Tx, system string, limit int) (ids []crdt.RecordID, more bool, err error) {
 	var keys []connectors.Key
 	err = work.Range(system).Scan(tx, func(key table.Key, state WorkState) error {
@@ -338,8 +358,8 @@ func SharedRecords(tx store.Tx, system string, limit int) (ids []crdt.RecordID, 
 	return append(linked, ids...), more, err
 }
 
-// HasUnreadUnlinked reports whether the read of an unlinked local record is queued, or may still be
-// queued by the listing of the past.
+// HasUnreadUnlinked reports whether the read of an unlinked local record is queued. It also reports true while the system's
+// older records are still being listed, because that listing may queue such a read.
 func HasUnreadUnlinked(t *txn.Txn, system string) (found bool, err error) {
 	if st, err := LoadSystemState(t.Tx, system); err != nil || st.Past != nil {
 		return err == nil, err
@@ -362,9 +382,11 @@ func HasUnreadLinked(t *txn.Txn, system string) (found bool, err error) {
 	})
 }
 
-// hasKeyItem reports whether any queued local record of a system matches. Items are sorted by
-// length, so those of shared records lie between short and long keys. It skips them, because each of them may call
-// this while it waits for a first listing.
+// hasKeyItem reports whether match is true for any queued local record of a system.
+//
+// The store sorts items by length, so the items of shared records lie between the short and the long local keys. hasKeyItem
+// skips over the shared records. There may be very many, and each of them may call this function while it waits for a first
+// listing.
 func hasKeyItem(t *txn.Txn, system string, match func(connectors.Key) (bool, error)) (bool, error) {
 	atRecords := false
 	visit := func(key table.Key) (bool, error) {
@@ -403,11 +425,12 @@ func decodeWork(_ *table.Decoder, m *agentv1.WorkState) WorkState {
 	}
 }
 
-// IsWaiting reports whether an item is in progress, due, or backing off after a failure of the
-// system. An item that is only scheduled for later is not waiting.
+// IsWaiting reports whether an item is in progress, due, or backing off after a failure of the system. It reports false for an
+// item that is only scheduled for later, for a missing record, and for a record that only a sweep checks.
 func IsWaiting(tx store.Tx, system string, it model.Item, nowMillis int64) (bool, error) {
 	state, ok, err := workRow(system, it).Get(tx)
-	return ok && !state.Missing && state.Cause != model.CauseSweep && (state.Issued || state.Attempts > 0 || state.DueMillis <= nowMillis), err
+	isActive := state.Issued || state.Attempts > 0 || state.DueMillis <= nowMillis
+	return ok && !state.Missing && state.Cause != model.CauseSweep && isActive, err
 }
 
 // FirstLiveItems returns at most n items from the front of a system's live lane.
@@ -415,12 +438,13 @@ func FirstLiveItems(tx store.Tx, system string, n int) ([]model.Item, error) {
 	return itemsOf(Live.until(system).First(tx, n))
 }
 
-// requestScheduling requests it for the system that owns a work queue or a queue of transfers.
+// requestScheduling makes the step end by starting the due work of the system that owns a queue. queue is the name of a system,
+// or the name of its queue of transfers.
 func requestScheduling(t *txn.Txn, queue string) {
 	t.RequestScheduling(strings.TrimSuffix(queue, table.TransferSuffix))
 }
 
-// itemsOf returns the subjects of waits in a lane.
+// itemsOf returns the items for the rows of a lane. If err is not nil, it returns err.
 func itemsOf(all []wait.Wait, err error) ([]model.Item, error) {
 	items := make([]model.Item, len(all))
 	for i := 0; err == nil && i < len(all); i++ {

@@ -9,8 +9,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// The backlog is a low-priority queue for bulk loads of new records, from a first listing or from a
-// partner's backfill. Work on linked records goes first.
+// A system's work queue has two lanes. The backlog is the low-priority lane for bulk loads of new records, which come from a
+// first listing or from a partner's backfill. Work on linked records is in the live lane, and goes first.
 const (
 	// backlogMin is the number of work items above which a system uses the backlog.
 	backlogMin = 32
@@ -22,7 +22,8 @@ const (
 	freshHeadStart = 365 * 24 * time.Hour
 )
 
-// PriorityOfCreate returns the priority of a create that starts without being queued, as one of n.
+// PriorityOfCreate returns the priority of a create that starts without being queued. n is the number of records that have
+// arrived together. fresh is true if the record was created or changed recently.
 func PriorityOfCreate(fresh bool, n int) connectors.Priority {
 	if fresh || n <= backlogMin {
 		return connectors.PriorityLive
@@ -30,14 +31,17 @@ func PriorityOfCreate(fresh bool, n int) connectors.Priority {
 	return connectors.PriorityBackfill
 }
 
-// Unpark returns a due item with model.CauseParked to the backlog, ahead of the items that have not had a
-// turn yet. The backlog is ordered by due time alone, so an item that waited there would come after all
-// fresh ones, and after any bulk load. old is the item's current state.
+// Unpark returns a parked item to the backlog when it is due, ahead of the items that have not had a turn yet. old is the item's
+// current state.
+//
+// A fresh item that must wait is parked in the live lane, with model.CauseParked. It cannot wait in the backlog, which is
+// ordered by due time alone. There it would come after all other fresh items, and after any bulk load.
 func Unpark(t *txn.Txn, system string, it model.Item, old WorkState) error {
 	return put(t, system, it, &old, &WorkState{DueMillis: t.Now - (freshHeadStart + plan.MaxFreshAge).Milliseconds(), Attempts: old.Attempts})
 }
 
-// belongsInBacklog reports whether an item that is enqueued now goes to the backlog.
+// belongsInBacklog reports whether an item that is enqueued now goes to the backlog. Only unlinked records go there, and only
+// while the queue has more than backlogMin items.
 func belongsInBacklog(t *txn.Txn, system string, it model.Item) (bool, error) {
 	st, err := LoadSystemState(t.Tx, system)
 	if err != nil || st.Items <= backlogMin {

@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// RetryLater queues a failed item with exponential backoff, but at least wait from now. attempts is
-// the number of its earlier failures, and reason becomes its WorkState.Reason.
+// RetryLater queues a failed item with exponential backoff. The delay is at least wait. attempts is the number of the item's
+// earlier failures, and reason becomes its WorkState.Reason.
 func RetryLater(t *txn.Txn, system string, it model.Item, attempts uint64, wait time.Duration, reason string) error {
 	state, ok, err := LoadWork(t, system, it)
 	if err != nil {
@@ -43,11 +43,12 @@ func ResetBackoff(t *txn.Txn, system string, it model.Item) error {
 	return put(t, system, it, &old, &state)
 }
 
-// maxEndedBackoffs limits the waiting items of a lane that EndBackoffs inspects. A system needs longer for
-// that many than the others have to wait.
+// maxEndedBackoffs limits the waiting items of a lane that EndBackoffs inspects. By the time a system has processed that many
+// items, the backoff of the remaining items has ended anyway.
 const maxEndedBackoffs = 500
 
-// EndBackoffs makes up to limit items due now that wait after a failed call. It keeps their count of attempts.
+// EndBackoffs makes up to limit items due now that wait after a failed call. It keeps their count of attempts. The read of a
+// record that has been missing repeatedly keeps waiting.
 func EndBackoffs(t *txn.Txn, system string, limit int) error {
 	for _, lane := range []Lane{Live, Backlog} {
 		waiting, err := itemsOf(lane.until(system).From(t.Tx, uint64(max(t.Now+1, 0)), maxEndedBackoffs))
@@ -59,7 +60,7 @@ func EndBackoffs(t *txn.Txn, system string, limit int) error {
 			if err != nil {
 				return err
 			}
-			if old.Attempts == 0 || old.Missing && old.Attempts > 1 { // an outage may have hidden a record just now
+			if old.Attempts == 0 || old.Missing && old.Attempts > 1 { // a record that was missing only once may have been hidden by the outage
 				continue
 			}
 			state := old
@@ -90,8 +91,8 @@ func WakeMissing(t *txn.Txn, system string, key connectors.Key) error {
 	return put(t, system, model.KeyItem(key), &old, &state)
 }
 
-// Unfinished returns those of the first limit items of a queue that are in flight, or wait for another attempt although
-// their record is not missing.
+// Unfinished looks at the first limit items of a queue. It returns the items that are in flight or wait for another attempt,
+// except for the items of missing records.
 func Unfinished(tx store.Tx, system string, limit int) (map[model.Item]WorkState, error) {
 	found := map[model.Item]WorkState{}
 	return found, work.Range(system).Scan(tx, func(key table.Key, state WorkState) error {

@@ -11,6 +11,9 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file has the ways to add an item to a system's work queue. Most of them end in [EnqueueItem]. An item is queued at most
+// once, so a further request merges with the earlier request. An item that is backing off after a failure keeps its due time.
+
 // EnqueueNow queues an item as due now, unless it is backing off.
 func EnqueueNow(t *txn.Txn, system string, it model.Item) error {
 	return EnqueueItem(t, system, it, t.Now, false, model.CauseOther)
@@ -26,7 +29,8 @@ func EnqueueRecord(t *txn.Txn, system string, id crdt.RecordID) error {
 	return EnqueueNow(t, system, model.RecordItem(id))
 }
 
-// EnqueueIfLinked enqueues the local record that a shared one is linked to, if any.
+// EnqueueIfLinked enqueues the local record that a shared record is linked to. It does nothing if the shared record is not
+// linked.
 func EnqueueIfLinked(t *txn.Txn, system string, id crdt.RecordID) error {
 	sh, err := t.LoadShadow(system, id)
 	if err != nil || sh == nil {
@@ -35,7 +39,7 @@ func EnqueueIfLinked(t *txn.Txn, system string, id crdt.RecordID) error {
 	return EnqueueKey(t, system, sh.Key)
 }
 
-// enqueueKeyOrRecord enqueues the local record that a shared one is linked to, or else the shared one.
+// enqueueKeyOrRecord enqueues the local record that a shared record is linked to. Without a link, it enqueues the shared record.
 func enqueueKeyOrRecord(t *txn.Txn, system string, id crdt.RecordID) error {
 	sh, err := t.LoadShadow(system, id)
 	if err != nil {
@@ -52,8 +56,12 @@ func EnqueueSoon(t *txn.Txn, system string, it model.Item) error {
 	return EnqueueItem(t, system, it, t.Now+model.MinRetryDelay.Milliseconds(), false, model.CauseOther)
 }
 
-// EnqueueItem queues an item for dueMillis, unless it is backing off or due earlier. See [WorkState] for fresh and cause.
-// An item that is queued already loses its Revision, and also its Cause if that differs, because it now has several reasons.
+// EnqueueItem queues an item for dueMillis. fresh is true for a recently created or changed record, which goes to the front of
+// the backlog. cause is the reason for the request.
+//
+// If the item is already queued, it keeps its due time if it is backing off or due earlier. If its read is in flight, it is read
+// again afterwards. Because the item now has several reasons, it loses its Revision, and its Cause becomes CauseOther if the
+// causes differ.
 func EnqueueItem(t *txn.Txn, system string, it model.Item, dueMillis int64, fresh bool, cause model.WorkCause) error {
 	dueMillis = min(dueMillis, latestDueTime(t))
 	state, ok, err := LoadWork(t, system, it)
@@ -76,19 +84,21 @@ func EnqueueItem(t *txn.Txn, system string, it model.Item, dueMillis int64, fres
 		state.Requeue = true
 		return put(t, system, it, &old, &state)
 	case state.Attempts > 0 || state.DueMillis <= dueMillis:
-		if !state.InBacklog || it.Kind != model.ItemKey && !fresh {
+		mayMove := state.InBacklog && (it.Kind == model.ItemKey || fresh)
+		if !mayMove {
 			return nil
 		}
-		dueMillis = state.DueMillis // keep the time, but store it again: it may have been linked, and then leaves the backlog
+		// Keep the due time, but store the item again. Its record may have been linked meanwhile, and then leaves the backlog.
+		dueMillis = state.DueMillis
 	}
 	old := state
 	state.DueMillis, state.fresh = dueMillis, fresh && state.Attempts == 0
 	return put(t, system, it, &old, &state)
 }
 
-// EnqueueRevision queues a read of a record. If nothing else asks for that read, it
-// is dropped when a read or a write in progress returns the revision first. An empty
-// revision is always read.
+// EnqueueRevision queues a read of a record, in order to see the given revision. The read is dropped if a read or a write in
+// progress returns that revision first, and nothing else has asked for the read. If revision is empty, the record is always
+// read. fresh and cause are as for [EnqueueItem].
 func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision string, fresh bool, cause model.WorkCause) error {
 	it := model.KeyItem(key)
 	before, queued, err := LoadWork(t, system, it)
@@ -155,14 +165,16 @@ func EnqueueIfHeld(t *txn.Txn, key crdt.Key, code string) error {
 	return nil
 }
 
-// Wait applies a [plan.Wait].
+// Wait applies a [plan.Wait], with which a stage asks to process an item again later. If w.Backoff is true, the wait counts as a
+// failed attempt.
 func Wait(t *txn.Txn, w plan.Wait) (err error) {
 	if w.Backoff {
 		err = RetryLater(t, w.System, w.Item, w.Attempts, time.Duration(w.AtMillis-t.Now)*time.Millisecond, w.Reason)
 	} else {
 		err = EnqueueItem(t, w.System, w.Item, w.AtMillis, w.Fresh, w.Cause)
 	}
-	if plain := w.Reason == "" && !w.Missing && w.Cause == model.CauseOther && w.Attempts == 0; err != nil || plain {
+	plain := w.Reason == "" && !w.Missing && w.Cause == model.CauseOther && w.Attempts == 0
+	if err != nil || plain {
 		return err
 	}
 	old, _, err := LoadWork(t, w.System, w.Item)

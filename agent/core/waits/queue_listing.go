@@ -12,9 +12,10 @@ import (
 // maxUnreadWait limits the wait for unread listed records, since one of them may never be readable.
 const maxUnreadWait = time.Hour
 
-// PollListingProcessed reports whether a listing that started at or after sinceMillis is complete
-// and all its unlinked records have been read. Thousands of records may call it, so it caches the
-// result and scans the queue at most once per minimum backoff.
+// PollListingProcessed reports whether the agent has seen all records that a system had at sinceMillis. That is so if a listing
+// that started at or after that time is complete, and all its unlinked records have been read. After maxUnreadWait, a complete
+// listing suffices. Thousands of records may ask, so the function caches its result, and scans the queue at most once per
+// model.MinRetryDelay.
 func PollListingProcessed(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
 	st, err := LoadSystemState(t.Tx, system)
 	since := func(from, at int64) bool { return from <= at && at <= t.Now }
@@ -37,7 +38,7 @@ func PollListingProcessed(t *txn.Txn, system string, sinceMillis int64) (bool, e
 	})
 }
 
-// HasUntriedRecord reports whether a shared record is queued in a system, and no attempt to create it has failed.
+// HasUntriedRecord reports whether a system has a queued shared record for which no attempt has failed yet.
 func HasUntriedRecord(t *txn.Txn, system string) (found bool, err error) {
 	first := workRow(system, model.Item{Kind: model.ItemRecord}).Key()
 	err = work.Range(system).From(first).Scan(t.Tx, func(key table.Key, state WorkState) error {

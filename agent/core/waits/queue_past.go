@@ -9,12 +9,12 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// If a system can list by time, its change stream starts near the present. The records that were last
-// changed earlier are listed in periods, from the most recent one to one that has no lower bound.
+// If a system can list by time, its change stream starts near the present. The records that were last changed earlier are called
+// the past, and are listed separately, in periods. The most recent period comes first, and the last period has no lower bound.
 
 const day = 24 * time.Hour
 
-// pastBounds are the ages at which the periods begin.
+// pastBounds has the age of the newest records of each period, counted from the start of the change stream.
 var pastBounds = [...]time.Duration{0, 7 * day, 90 * day, 365 * day}
 
 // StartPast records that a system's change stream leaves out the records from before since.
@@ -22,7 +22,7 @@ func StartPast(st *SystemState, since time.Time) {
 	st.Past = &agentv1.PastListing{StartMillis: since.UnixMilli()}
 }
 
-// PastQuery returns the cursor and the times of the next page of the past. ok is false if there is none.
+// PastQuery returns the cursor and the times of the next page of the past. ok is false if no page remains to be listed.
 func PastQuery(st *SystemState) (q connectors.Query, ok bool) {
 	if st.Past == nil {
 		return q, false
@@ -35,8 +35,8 @@ func PastQuery(st *SystemState) (q connectors.Query, ok bool) {
 	return q, true
 }
 
-// AdvancePast moves past a page of the period that ends at until. It ignores a page of a listing that
-// has been replaced since.
+// AdvancePast records that a page of the past has been listed. until is the end of the page's period, and next is its cursor.
+// more is true if the period has another page. AdvancePast ignores a page of a listing that has been replaced since.
 func AdvancePast(st *SystemState, until time.Time, next connectors.Cursor, more bool) {
 	switch q, ok := PastQuery(st); {
 	case !ok || !q.Until.Equal(until):
@@ -49,8 +49,8 @@ func AdvancePast(st *SystemState, until time.Time, next connectors.Cursor, more 
 	}
 }
 
-// EnqueuePast is EnqueueRevision for a record from the past. The backlog takes such records in the order of
-// updated, the most recent one first.
+// EnqueuePast is [EnqueueRevision] for a record from the past. updated is when the record was last changed. The backlog takes
+// the most recently changed records first.
 func EnqueuePast(t *txn.Txn, system string, key connectors.Key, revision string, updated time.Time, cause model.WorkCause) error {
 	it := model.KeyItem(key)
 	_, queued, err := LoadWork(t, system, it)
@@ -68,7 +68,8 @@ func EnqueuePast(t *txn.Txn, system string, key connectors.Key, revision string,
 	if queued || !backlog || st.Past == nil {
 		return EnqueueRevision(t, system, key, revision, false, cause)
 	}
-	// The backlog is ordered by due time. Each 20 seconds of age take one millisecond of the day before the start.
+	// The backlog is ordered by due time, so the record's age is mapped to a due time in the day before the start of the change
+	// stream. Each 20 seconds of age make the item due one millisecond later.
 	const millisPerStep = 20_000
 	steps := min((st.Past.StartMillis-updated.UnixMilli())/millisPerStep, day.Milliseconds())
 	due := min(st.Past.StartMillis-day.Milliseconds()+steps, t.Now)

@@ -12,10 +12,9 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// A system that deletes records for good reports the deletion only once, in its
-// change stream. The tombstone is therefore stored in the same transaction as the
-// cursor. It takes effect when the next read of the key finds nothing, so a record
-// that was created again in the meantime is not deleted.
+// A system that deletes records for good reports each deletion only once, in its change stream. The agent therefore stores a
+// tombstone for the key, in the same transaction as the cursor. The tombstone takes effect when the next read of the key finds
+// nothing. So a record that was created again in the meantime is not deleted.
 
 // unlinkedTombstoneTTL is the age from which a sweep removes the tombstone of an unlinked key.
 const unlinkedTombstoneTTL = 24 * time.Hour
@@ -43,8 +42,9 @@ func HasTombstone(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	return table.Tombstones.At(system, string(key)).Exists(t.Tx)
 }
 
-// WithoutPendingDelete returns those of the linked keys whose deletion is neither queued nor held. A tombstone alone does
-// not count, because it may belong to an earlier row with the key, if the agent itself has inserted the present row.
+// WithoutPendingDelete filters a list of linked keys. It drops each key that has a tombstone, and also a queued read or a hold
+// of the whole record. A tombstone alone does not count. If the agent itself has inserted the present row, the tombstone may
+// belong to an earlier row with the same key.
 func WithoutPendingDelete(tx store.Tx, system string, keys []connectors.Key) ([]connectors.Key, error) {
 	return store.Select(keys, func(key connectors.Key) (bool, error) {
 		if deleted, err := table.Tombstones.At(system, string(key)).Exists(tx); err != nil || !deleted {
@@ -62,13 +62,13 @@ func WithoutPendingDelete(tx store.Tx, system string, keys []connectors.Key) ([]
 	})
 }
 
-// TombstoneKeys calls fn for each key after the given one that has a tombstone, in the order of the store.
+// TombstoneKeys calls fn for each key that has a tombstone, in the order of the store. It starts behind the key after.
 func TombstoneKeys(t *txn.Txn, system string, after connectors.Key, fn func(connectors.Key) error) error {
 	rows := table.Tombstones.Range(system).After(table.Tombstones.At(system, string(after)).Key())
 	return rows.Keys(t.Tx, func(key table.Key) error { return fn(connectors.Key(key.Text(1))) })
 }
 
-// ExpireTombstone removes the tombstone of an unlinked key, unless it is recent or has a pending read.
+// ExpireTombstone removes the tombstone of an unlinked key, unless the tombstone is recent or the key has a pending read.
 func ExpireTombstone(t *txn.Txn, system string, key connectors.Key) error {
 	tombstone, ok, err := table.Tombstones.At(system, string(key)).Get(t.Tx)
 	if err != nil || !ok || t.Now-tombstone.AtMillis < unlinkedTombstoneTTL.Milliseconds() {
@@ -86,7 +86,7 @@ func DropTombstone(t *txn.Txn, system string, key connectors.Key) error {
 	return err
 }
 
-// DeletedRecord returns a deleted record for a key with a tombstone, or nil if the key has none.
+// DeletedRecord returns a record with Deleted set for a key that has a tombstone. It returns nil if the key has no tombstone.
 func DeletedRecord(t *txn.Txn, system string, key connectors.Key) (*connectors.Record, error) {
 	tombstone, ok, err := table.Tombstones.At(system, string(key)).Get(t.Tx)
 	if err != nil {
