@@ -12,6 +12,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// A dry run applies the real rules to a transaction whose writes stay in memory. There are two kinds. A preview ([NewDryRun])
+// collects its ops and journal lines, to show a user what a sync would do. A fork ([Txn.ForkDryRun]) tries something out within
+// a step.
+
 // NewDryRun returns a step for a preview. It keeps its writes in memory and collects its ops.
 func NewDryRun(tx store.Tx, cfg *model.Config, nowMillis int64) (*Txn, error) {
 	t := New(table.BufferOf(newOverlay(tx)), cfg, nowMillis)
@@ -49,7 +53,7 @@ func (t *Txn) CollectForPreview(op *crdt.Op) error {
 	return err
 }
 
-// CollectedOps returns the ops that a preview would publish, without shadow digests.
+// CollectedOps returns the ops that a preview would publish, except for the ops that only replace shadow digests.
 func (t *Txn) CollectedOps() []crdt.Op { return t.emitted }
 
 // overlayTx is a transaction that reads through to base and keeps its writes in memory.
@@ -81,6 +85,7 @@ func (o *overlayTx) Delete(key []byte) error {
 
 // Scan implements store.Tx. It misses the keys that fn adds. No caller depends on seeing them.
 func (o *overlayTx) Scan(prefix, from []byte, fn func(key, value []byte) error) (err error) {
+	// added lists the keys in the range that the overlay has set or deleted. They are merged into the scan of base.
 	var added []string
 	for key := range o.changed { // sorted below
 		if strings.HasPrefix(key, string(prefix)) && key >= string(from) {

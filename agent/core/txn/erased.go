@@ -7,13 +7,16 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// An erased record is removed at all sites, for example at a customer's request. This file tells which records are erased, and
+// remembers the local keys of their copies.
+
 // IsErased reports whether the feed has delivered a tombstone of key's record.
 func IsErased(t *Txn, key crdt.Key) (bool, error) {
 	r, err := ReceivedRecord(t, &key)
 	return err == nil && r.Erased(), err
 }
 
-// IsVoid reports whether the erasure of its record has removed a register for good.
+// IsVoid reports whether the register key is gone for good, because its record was erased. A few registers survive an erasure.
 func IsVoid(t *Txn, key crdt.Key) (bool, error) {
 	erased, err := IsErased(t, key)
 	return erased && !key.Field.SurvivesErasure(), err
@@ -25,7 +28,7 @@ func KeyHash(t *Txn, system string, key connectors.Key) crdt.RecordID {
 	return crdt.RecordID(t.DeriveFromSeed("erased", system, string(key))[:16])
 }
 
-// ErasedRecordOf returns the last erased record whose copy had a local key, or zero.
+// ErasedRecordOf returns the most recently erased record whose local copy had the given key, or zero.
 func ErasedRecordOf(t *Txn, system string, key connectors.Key) (id crdt.RecordID, err error) {
 	if table.ErasedKeys.IsKnownEmpty(t.Tx) {
 		return id, nil
@@ -35,8 +38,8 @@ func ErasedRecordOf(t *Txn, system string, key connectors.Key) (id crdt.RecordID
 	return id, err
 }
 
-// MarkKeyErased sets the result of ErasedRecordOf for the key with the given hash, unless that is a
-// record which was erased later.
+// MarkKeyErased records that a local key belonged to the copy of the erased record id, for [ErasedRecordOf]. hash is the
+// [KeyHash] of the key. It does nothing if the key is already marked for a record that was erased later.
 func MarkKeyErased(t *Txn, system string, hash, id crdt.RecordID, erasedMillis int64) error {
 	row := table.ErasedKeys.At(system, table.ID(hash))
 	if old, err := row.Load(t.Tx); err != nil || old.ErasedMillis > erasedMillis {
@@ -45,6 +48,7 @@ func MarkKeyErased(t *Txn, system string, hash, id crdt.RecordID, erasedMillis i
 	return row.Put(t.Tx, &agentv1.ErasedKey{Record: id[:], ErasedMillis: erasedMillis})
 }
 
+// erasedAs is like ErasedRecordOf, but makes the step fail instead of returning an error.
 func (t *Txn) erasedAs(system string, key connectors.Key) crdt.RecordID {
 	erased, err := ErasedRecordOf(t, system, key)
 	t.Fail(err)

@@ -13,7 +13,12 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// LoadIdentity reads Self from the store. known is false before the first Opened.
+// This file stores the agent's identity, Txn.Self, which includes its incarnation and its seed. The seed is the secret from
+// which the agent derives record IDs, and with which a lost store is rebuilt. If the configuration supplies the seed, the store
+// keeps only a hash of it.
+
+// LoadIdentity reads Self from the store. known is false before the first Opened. It returns [ErrSeed] if the configuration's
+// seed does not match the stored hash.
 func (t *Txn) LoadIdentity() (known bool, err error) {
 	t.Self, known, err = identityRow.Get(t.Tx)
 	if t.Self.SeedHash != [16]byte{} {
@@ -25,7 +30,7 @@ func (t *Txn) LoadIdentity() (known bool, err error) {
 	return known, err
 }
 
-// SaveIdentity stores Self.
+// SaveIdentity stores Self. If the configuration has the seed, it stores only a hash of the seed.
 func (t *Txn) SaveIdentity() error {
 	id := t.Self
 	if id.Seed != [32]byte{} && id.Seed == t.Config.Seed {
@@ -37,7 +42,7 @@ func (t *Txn) SaveIdentity() error {
 	return identityRow.Put(t.Tx, id)
 }
 
-// ErrSeed means that the store was created with another seed than that of the configuration.
+// ErrSeed means that the store was created with a seed other than the configuration's.
 var ErrSeed = errors.New("agent core: the store belongs to another seed")
 
 func hashSeed(seed [32]byte) [16]byte {
@@ -45,7 +50,7 @@ func hashSeed(seed [32]byte) [16]byte {
 	return [16]byte(sum[:])
 }
 
-// FitsSeed reports whether the store is new or was created with seed. Zero fits a store that keeps its seed.
+// FitsSeed reports whether the store is new or was created with seed. A zero seed fits any store that keeps its own seed.
 func FitsSeed(tx store.Tx, seed [32]byte) (bool, error) {
 	id, known, err := identityRow.Get(tx)
 	if id.SeedHash != [16]byte{} {
@@ -60,9 +65,9 @@ func Incarnation(tx store.Tx) (uint64, error) {
 	return id.Incarnation, err
 }
 
-// StartIncarnation moves to the smallest incarnation that ends in nonce, exceeds both the current
-// one and known, and whose high bits are at least the Unix time. Copies of one store with different
-// nonces therefore never use the same incarnation, regardless of their clocks.
+// StartIncarnation starts a new incarnation. Its number is the smallest that meets three conditions: it exceeds both the current
+// incarnation and known, its high bits are at least the Unix time, and its low 16 bits are nonce. Copies of one store with
+// different nonces therefore never use the same incarnation, regardless of their clocks.
 func (t *Txn) StartIncarnation(known uint64, nonce uint16) error {
 	least := max(t.Self.Incarnation+1, known+1, plan.IncarnationAt(t.Now))
 	t.Self.Incarnation = least + uint64(nonce-uint16(least))
@@ -74,31 +79,31 @@ func (t *Txn) RenewIncarnation(known uint64) error {
 	return t.StartIncarnation(known, uint16(t.Self.Incarnation))
 }
 
-// RecoveryKey returns the secret from which a lost store can be rebuilt. Passed as Opened.Recovery,
-// it lets a new store open the links that this one published. ok is false before the first Opened.
-// key is zero if it comes from model.Config.Seed.
+// RecoveryKey returns the seed, from which a lost store can be rebuilt. Passed as Opened.Recovery, it lets a new store decrypt
+// the links that this store has published. ok is false before the first Opened. key is zero if the seed comes from
+// model.Config.Seed, because the store then has only a hash.
 func RecoveryKey(tx store.Tx) (key [32]byte, ok bool, err error) {
 	id, ok, err := identityRow.Get(tx)
 	return id.Seed, ok, err
 }
 
-// DeriveID returns the result of [plan.Env.DeriveID].
+// DeriveID derives an ID for the given purpose from the seed and a local key; see [plan.Env.DeriveID]. The ID changes when a
+// record with that key is erased, because the key's earlier IDs have tombstones.
 func DeriveID(t *Txn, purpose, system string, key connectors.Key, entry string) crdt.RecordID {
 	return t.DeriveID(purpose, system, key, entry, t.erasedAs(system, key))
 }
 
-// RecordID returns the result of [plan.Env.DeriveRecordID].
+// RecordID derives the ID under which a local record is shared from its key; see [plan.Env.DeriveRecordID].
 func (t *Txn) RecordID(system string, key connectors.Key) crdt.RecordID {
 	return t.DeriveRecordID(system, key, t.erasedAs(system, key))
 }
 
-// EntryID returns the result of [plan.Env.DeriveEntryID].
+// EntryID derives the ID of a local comment, worklog or attachment; see [plan.Env.DeriveEntryID].
 func (t *Txn) EntryID(system string, key connectors.Key, collection connectors.Collection, entry string) crdt.RecordID {
 	return t.DeriveEntryID(system, key, collection, entry, t.erasedAs(system, key))
 }
 
-// SupersededBy returns the incarnation of the copy that has taken over, or 0 if this copy is
-// active.
+// SupersededBy returns the incarnation of another copy of this agent that has taken over, or 0 if this copy is active.
 func SupersededBy(tx store.Tx) (uint64, error) {
 	id, err := identityRow.Load(tx)
 	return id.Superseded, err

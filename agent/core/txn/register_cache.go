@@ -11,30 +11,35 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// registerCache holds the registers of the records that a step has used. The rules ask for them many
-// times, mostly for one record after the other.
+// This file gives a step access to registers. A register has a received version in the local feed, and may have pending ops,
+// which are this agent's ops in the outbox. The newest of these is the desired version, which the systems should have.
+
+// registerCache holds the registers of the records that a step has used. The rules ask for the registers many times, and mostly
+// for one record after another.
 type registerCache struct {
 	records  map[crdt.RecordID]*cachedRecord
-	last     *cachedRecord
+	last     *cachedRecord   // the record that was used last
 	appended []*cachedRecord // the records with new ops
 
-	outbox     *outbox.Outbox // the one that was used last, or nil
-	outboxPact crdt.Pact
+	outbox     *outbox.Outbox // the outbox that was used last, or nil
+	outboxPact crdt.Pact      // the pact of that outbox
 }
 
+// cachedRecord has the registers of one record.
 type cachedRecord struct {
 	key                     crdt.Key      // without a field
-	next                    *cachedRecord // with the same ID, but another type or pact
+	next                    *cachedRecord // another record with the same ID, but another type or pact
 	received                localfeed.Record
 	pending                 []*outbox.Entry
-	numAppended             int // the last ops of pending are from this step
-	hasReceived, hasPending bool
+	numAppended             int  // how many ops at the end of pending are from this step
+	hasReceived, hasPending bool // whether received and pending are loaded
 }
 
 func (r *cachedRecord) has(key *crdt.Key) bool {
 	return r.key.Record == key.Record && r.key.Type == key.Type && r.key.Pact == key.Pact
 }
 
+// of returns the cache entry for key's record, and adds an empty entry if there is none. It also stores the entry in c.last.
 func (c *registerCache) of(key *crdt.Key) *cachedRecord {
 	if c.last != nil && c.last.has(key) {
 		return c.last
@@ -74,7 +79,7 @@ func ReceivedRecord(t *Txn, key *crdt.Key) (r localfeed.Record, err error) {
 	return c.received, err
 }
 
-// ReceivedRegister returns the result of [localfeed.Register].
+// ReceivedRegister returns a register as the local feed has it, without this agent's pending ops.
 func ReceivedRegister(t *Txn, key crdt.Key) (r crdt.Register, err error) {
 	received, err := ReceivedRecord(t, &key)
 	if err == nil {
@@ -83,7 +88,8 @@ func ReceivedRegister(t *Txn, key crdt.Key) (r crdt.Register, err error) {
 	return r, err
 }
 
-// DesiredRegister is like [Desired], but much faster. If the result is in the outbox, it has no digest.
+// DesiredRegister returns the desired version of a register. It is like [Desired], but much faster. If the version comes from
+// the outbox, the result has no digest.
 func (t *Txn) DesiredRegister(key crdt.Key) (r crdt.Register, err error) {
 	_, pending, err := findDesired(t, &key)
 	switch {
@@ -96,14 +102,14 @@ func (t *Txn) DesiredRegister(key crdt.Key) (r crdt.Register, err error) {
 	return r, err
 }
 
-// DesiredID returns the ID of the op in DesiredRegister, and is faster still.
+// DesiredID returns only the ID of the op that DesiredRegister would return, and is faster still.
 func DesiredID(t *Txn, key crdt.Key) (crdt.OpID, error) {
 	id, _, err := findDesired(t, &key)
 	return id, err
 }
 
-// findDesired returns the ID of a register's newest op, and that op if it is in the outbox and not yet
-// in the local feed. It leaves the register's record in t.registers.last.
+// findDesired returns the ID of a register's newest op. pending is that op if it is in the outbox and not yet in the local feed,
+// and otherwise nil. findDesired leaves the register's record in t.registers.last.
 func findDesired(t *Txn, key *crdt.Key) (id crdt.OpID, pending *crdt.Op, err error) {
 	received, err := ReceivedRecord(t, key)
 	if err != nil {
@@ -118,7 +124,7 @@ func findDesired(t *Txn, key *crdt.Key) (id crdt.OpID, pending *crdt.Op, err err
 	return id, pending, err
 }
 
-// PendingEntriesOf returns the result of [outbox.Outbox.PeekAll].
+// PendingEntriesOf returns the outbox entries of key's record, oldest first. It ignores key.Field.
 func (t *Txn) PendingEntriesOf(key crdt.Key) ([]*outbox.Entry, error) { return pendingEntries(t, &key) }
 
 func pendingEntries(t *Txn, key *crdt.Key) ([]*outbox.Entry, error) {
@@ -135,7 +141,7 @@ func pendingEntries(t *Txn, key *crdt.Key) ([]*outbox.Entry, error) {
 	return c.pending, err
 }
 
-// AppendOp calls [outbox.Outbox.Append] and updates the cache. New ops go through record.EmitOp.
+// AppendOp appends an entry to the outbox, and updates the cache. To make a new op, use record.EmitOp instead.
 func (t *Txn) AppendOp(e *outbox.Entry) error {
 	op := &e.Op
 	if _, err := pendingEntries(t, &op.Key); err != nil {
@@ -153,14 +159,14 @@ func (t *Txn) AppendOp(e *outbox.Entry) error {
 		t.registers.appended = append(t.registers.appended, c)
 	}
 	if len(c.pending) == 1 {
-		const usualOps = 8 // of a new record
+		const usualOps = 8 // how many ops a new record usually has
 		c.pending = slices.Grow(c.pending, usualOps)
 	}
 	c.pending, c.numAppended = append(c.pending, e), c.numAppended+1
 	return nil
 }
 
-// DropOp calls [outbox.Outbox.Drop] and updates the cache.
+// DropOp removes an entry from the outbox, and updates the cache.
 func DropOp(t *Txn, e *outbox.Entry) error {
 	c := t.registers.of(&e.Op.Key)
 	c.hasPending, c.numAppended = false, 0
@@ -171,7 +177,8 @@ func DropOp(t *Txn, e *outbox.Entry) error {
 	return o.Drop(e.Position)
 }
 
-// TrimOutbox calls [outbox.Outbox.DropCovered] and updates the cache.
+// TrimOutbox removes the outbox entries that the feed covers up to cursor, and updates the cache. See
+// [outbox.Outbox.DropCovered] for release and more.
 func TrimOutbox(t *Txn, name crdt.Pact, cursor crdt.Offset, release func(*outbox.Entry) (bool, error)) (more bool, err error) {
 	o, err := t.Outbox(name)
 	if err != nil {
@@ -182,7 +189,7 @@ func TrimOutbox(t *Txn, name crdt.Pact, cursor crdt.Offset, release func(*outbox
 	return more, err
 }
 
-// ForgetRegisters must be called after [outbox.Outbox.Echo] has stored registers.
+// ForgetRegisters invalidates the cache. It must be called after [outbox.Outbox.Echo] has stored registers.
 func ForgetRegisters(t *Txn) {
 	for _, c := range t.registers.records { // order does not matter
 		for ; c != nil; c = c.next {
@@ -200,8 +207,8 @@ func EmittedPacts(t *Txn) (names []crdt.Pact) {
 	return names
 }
 
-// MarkAppliedOps sets [outbox.Entry.Applied] for the step's ops. Their echo in the feed then need not
-// read the shadows.
+// MarkAppliedOps sets [outbox.Entry.Applied] for each op of this step whose version all of the agent's systems already have.
+// When such an op comes back in the feed, the agent need not read the shadows to look for a write.
 func MarkAppliedOps(t *Txn) error {
 	for _, c := range t.registers.appended {
 		entries := c.pending[len(c.pending)-c.numAppended:]
@@ -241,8 +248,8 @@ func mayBeApplied(op *crdt.Op) bool {
 	return err == nil && !l.Deleted && op.Base == crdt.Base{}
 }
 
-// loadAllShadows appends the shadows of key's record in all systems. It returns nil if any lacks one or has
-// paused it.
+// loadAllShadows appends to all the shadows of key's record in every system that syncs its type. It returns nil if any of these
+// systems has no shadow of the record, or has paused the record. It also returns nil if key names an entry.
 func loadAllShadows(t *Txn, key crdt.Key, all []*shadow.Record) ([]*shadow.Record, error) {
 	if p := t.Config.View(key.Pact, key.Type); p == nil || p.Record != key.Type {
 		return nil, nil

@@ -13,13 +13,17 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Open returns the value of op; see [keyring.Keyring.Open].
+// This file has the queries about registers that the rules need. The desired version of a register is the version that the
+// systems should have. It is the newest among the version in the local feed and this agent's pending ops, which are in the
+// outbox.
+
+// Open returns the decrypted value of op; see [keyring.Keyring.Open].
 func (t *Txn) Open(op *crdt.Op) (value.Value, error) { return Keys(t).Open(op) }
 
 // LacksKey reports whether the encryption key of r has not arrived yet.
 func (t *Txn) LacksKey(r *crdt.Register) bool { return Keys(t).LacksKey(&r.Op) }
 
-// Life returns the desired lifecycle register of a record.
+// Life returns the desired lifecycle register of a record, which says whether the record is shared or deleted.
 func (t *Txn) Life(p *pact.Pact, id crdt.RecordID) (crdt.Register, error) {
 	return t.DesiredRegister(plan.RegisterKey(p, id, crdt.FieldLifecycle))
 }
@@ -29,19 +33,21 @@ func (t *Txn) LifeID(p *pact.Pact, id crdt.RecordID) (crdt.OpID, error) {
 	return DesiredID(t, plan.RegisterKey(p, id, crdt.FieldLifecycle))
 }
 
-// ReadableValue returns the result of [plan.Env.ReadableValue].
+// ReadableValue returns the value of a register. It reports false if the register is unwritten, cannot be decrypted, or violates
+// the pact.
 func ReadableValue(t *Txn, p *pact.Pact, r *crdt.Register) (value.Value, bool) {
 	return t.ReadableValue(Keys(t), p, r)
 }
 
-// RankOf returns [plan.RankOf] for the value of r. A value that cannot be read never prevails.
+// RankOf returns how the value of r ranks against a concurrent edit; see [plan.RankOf]. A value that cannot be read never
+// prevails.
 func RankOf(t *Txn, r *crdt.Register) plan.Rank {
 	p := t.Config.Pacts[r.Op.Key.Pact]
 	if p == nil {
 		return plan.RankByTime
 	}
 	rank := plan.RankOf(p, r.Op.Key, value.Null())
-	if rank == plan.RankByTime { // so do all values of the field, and r need not be opened
+	if rank == plan.RankByTime { // all values of this field rank by time, so r need not be decrypted
 		return rank
 	}
 	if v, ok := ReadableValue(t, p.ViewFor(r.Op.Key.Type), r); ok {
@@ -50,16 +56,16 @@ func RankOf(t *Txn, r *crdt.Register) plan.Rank {
 	return rank
 }
 
-// Prevails reports whether r has a value that wins over every edit that has not seen it: an unsubscribe.
+// Prevails reports whether r has a value that wins over every edit whose author had not seen it. An unsubscribe is such a value.
 func Prevails(t *Txn, r *crdt.Register) bool { return RankOf(t, r) == plan.RankPrevails }
 
-// PartRegisters returns the result of [plan.Registers.Parts].
+// PartRegisters returns the desired registers of a record's set elements, counter shares and counter baselines, sorted by name.
 func (t *Txn) PartRegisters(key crdt.Key) ([]crdt.Register, error) {
 	r, err := t.Registers(key)
 	return r.Parts(), err
 }
 
-// ShadowVersionOf returns the result of [plan.Registers.VersionOf].
+// ShadowVersionOf returns the version in r, in the form that a shadow stores.
 func (t *Txn) ShadowVersionOf(r *crdt.Register) (shadow.Version, error) {
 	if r.IsZero() {
 		return shadow.Version{}, nil
@@ -68,12 +74,12 @@ func (t *Txn) ShadowVersionOf(r *crdt.Register) (shadow.Version, error) {
 	return all.VersionOf(r), err
 }
 
-// BaseCovers reports whether the author of an edit on base had seen the version in r.
+// BaseCovers reports whether the author of an edit with the given base had seen the version in r.
 func (t *Txn) BaseCovers(base crdt.Base, r *crdt.Register) (bool, error) {
 	if r.IsZero() {
 		return false, nil
 	}
-	if base.HasSeen(r, nil) { // the lineage only adds to that
+	if base.HasSeen(r, nil) { // the hub's lineage cannot turn a yes into a no, so it need not be loaded
 		return true, nil
 	}
 	f, err := localfeed.GetFeed(t.Tx, r.Op.Key.Pact)
@@ -94,9 +100,8 @@ func (t *Txn) FeedCaughtUp(name crdt.Pact) (bool, error) {
 	return f.Offset >= f.Head, err
 }
 
-// Desired returns the version of a register that the systems should have: the newest of its version
-// in the feed and this agent's pending ops. own reports whether there are pending ops. r is zero if
-// the register is unwritten.
+// Desired returns the version of a register that the systems should have. That is the newest among the register's version in the
+// local feed and this agent's pending ops. own is true if the register has pending ops. r is zero if the register is unwritten.
 func Desired(tx store.Tx, key crdt.Key) (r crdt.Register, own bool, err error) {
 	if r, err = localfeed.Register(tx, key); err != nil {
 		return r, false, err
@@ -109,7 +114,8 @@ func Desired(tx store.Tx, key crdt.Key) (r crdt.Register, own bool, err error) {
 	return r, len(pending) > 0, err
 }
 
-// MergeTargetOf returns the result of [plan.Registers.MergeTarget].
+// MergeTargetOf returns the record into which the record id is merged, or zero. everMerged is true if the record was ever
+// merged, even if that merge was undone.
 func (t *Txn) MergeTargetOf(p *pact.Pact, id crdt.RecordID) (target crdt.RecordID, everMerged bool, err error) {
 	if !p.EverAllowedMerges() {
 		return target, false, nil
@@ -159,7 +165,8 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 	return slices.DeleteFunc(out, func(r crdt.Register) bool { return r.IsZero() }), nil
 }
 
-// SharingEnd returns the result of [plan.Env.SharingEnd] for key's record or entry.
+// SharingEnd returns the op that has ended the sharing of key's record or entry, or nil. That op is a delete, or a mark that the
+// record is no longer shared. A mark from this site's system except does not count. See [plan.Env.SharingEnd].
 func SharingEnd(t *Txn, key crdt.Key, except string) (*crdt.Op, error) {
 	r, err := t.Registers(key)
 	return t.SharingEnd(Keys(t), &r, except), err

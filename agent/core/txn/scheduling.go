@@ -7,12 +7,15 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// While a step handles its event, it collects the work to start at its end: the records that need a write, and the systems whose
+// queues need a look. This file keeps both lists.
+
 // Offer is a record that a system has to create or update, because of registers from the feed.
 type Offer struct {
 	System string
 	Record crdt.RecordID
 	Key    connectors.Key // "" if the record is not linked
-	Fresh  bool           // see waits.IsFresh
+	Fresh  bool           // the record is recent; see plan.Env.IsFresh
 }
 
 // Offer makes the step either start the write for o, or queue its record. Most writes thus need no
@@ -23,7 +26,7 @@ func (t *Txn) Offer(o Offer) {
 	}
 }
 
-// TakeOffers returns and forgets the offers of the step. They may have duplicates.
+// TakeOffers returns and forgets the offers of the step. The list may have duplicates.
 func (t *Txn) TakeOffers() []Offer {
 	offers := t.offers
 	t.offers = nil
@@ -38,8 +41,8 @@ func (t *Txn) RequestScheduling(system string) {
 	}
 }
 
-// RunScheduling calls schedule once for each requested system, in the order of their names. It reports
-// whether one of the calls made a request for a system whose turn had passed.
+// RunScheduling calls schedule once for each requested system, in the order of their names. again is true if one of the calls
+// has made a request for a system whose turn had passed. The caller must then run the scheduling again.
 func (t *Txn) RunScheduling(schedule func(system string) error) (again bool, err error) {
 	for done := 0; done < len(t.unscheduled); {
 		system := t.unscheduled[done]
@@ -47,11 +50,13 @@ func (t *Txn) RunScheduling(schedule func(system string) error) (again bool, err
 			return false, err
 		}
 		done, _ = slices.BinarySearch(t.unscheduled, system)
-		copy(t.unscheduled[1:], t.unscheduled[:done]) // few precede it, and hundreds may follow
+		// Remove the system from the list by shifting the names before it. Few names precede it, and hundreds may follow.
+		copy(t.unscheduled[1:], t.unscheduled[:done])
 		t.unscheduled = t.unscheduled[1:]
 	}
 	return len(t.unscheduled) > 0, nil
 }
 
-// RenewBudget gives the next record of a step a write budget of its own.
+// RenewBudget resets the step's write budget, which limits how much is stored for one record. The next record thus gets a full
+// budget.
 func (t *Txn) RenewBudget() { t.spentBytes = 0 }

@@ -9,6 +9,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file loads and changes shadows. A step changes them in memory, and [Txn.Finish] stores each changed shadow.
+
 // saveShadows stores the shadows that the step has changed.
 func (t *Txn) saveShadows() error {
 	for i := range t.changedShadows {
@@ -19,7 +21,8 @@ func (t *Txn) saveShadows() error {
 	return nil
 }
 
-// LoadShadow returns the shadow of a record in a system, or nil if it is not linked. Call MarkShadowDirty after changing it.
+// LoadShadow returns the shadow of a record in a system, or nil if the record is not linked. Call MarkShadowDirty after changing
+// the shadow.
 func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error) {
 	if err := openCopy(t, system, id); err != nil {
 		return nil, err
@@ -27,7 +30,7 @@ func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error
 	return t.lastCopy.Shadow()
 }
 
-// openCopy sets t.lastCopy.
+// openCopy sets t.lastCopy to the handle for a record's shadow in a system.
 func openCopy(t *Txn, system string, id crdt.RecordID) (err error) {
 	if !t.lastCopy.Is(system, id) {
 		t.lastCopy, err = localfeed.OpenCopy(t.Tx, system, id)
@@ -42,7 +45,9 @@ func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) {
 		return
 	}
 	t.Fail(t.lastCopy.Set(r))
-	const systemsMax = 8 // the shadows of one record take turns for each of its fields
+	// A record's shadows in its systems are changed in turn, field by field. So a search of the last few entries avoids most
+	// duplicates.
+	const systemsMax = 8
 	if !slices.Contains(t.changedShadows[max(0, len(t.changedShadows)-systemsMax):], t.lastCopy) {
 		t.changedShadows = append(t.changedShadows, t.lastCopy)
 	}
@@ -83,7 +88,8 @@ func (t *Txn) IsKnownRevision(system string, item connectors.Item) (bool, error)
 	if err != nil || sh == nil {
 		return false, err
 	}
-	// A row's revision may be a digest, which it has again when it comes back after a delete.
+	// A row's revision may be a digest of its values. A deleted row that is inserted again then has its old revision, but must
+	// be read.
 	back := sh.State().IsDetached() && t.Config.Systems[system].Capabilities.Table
 	return sh.Revision == item.Revision && !back, nil
 }

@@ -32,23 +32,23 @@ type Txn struct {
 	plan.Env // call SaveIdentity after changing Self
 
 	changedShadows []localfeed.Copy // may have duplicates
-	lastCopy       localfeed.Copy   // the rules ask for one shadow many times
+	lastCopy       localfeed.Copy   // the shadow that was used last; the rules ask for it many times
 	registers      registerCache
 	disclosed      disclosedKeys
 
 	effects []effect.Effect
-	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
+	publish map[crdt.Pact]bool // the pacts to publish, each with its value for Publish.Rewind
 	journal journal.Batch
 	offers  []Offer
 
-	unscheduled []string // sorted; see RequestScheduling
+	unscheduled []string // the systems whose due work is yet to be started, sorted; see RequestScheduling
 
 	forked  bool                 // made by ForkDryRun
 	preview bool                 // made by NewDryRun
-	emitted []crdt.Op            // collected only in a preview
-	lines   []journal.RecordLine // likewise
+	emitted []crdt.Op            // the step's ops; collected only in a preview
+	lines   []journal.RecordLine // the step's journal lines; collected only in a preview
 
-	spentBytes int
+	spentBytes int   // the used part of the write budget; see SpendRow
 	err        error // set by Fail
 }
 
@@ -91,7 +91,7 @@ func (t *Txn) WakeAt(millis int64) { t.AddEffect(effect.Wake{AtMillis: millis}) 
 // Effects returns the effects that were added so far. The slice is not a copy.
 func (t *Txn) Effects() []effect.Effect { return t.effects }
 
-// RequestPublish makes Finish add one Publish effect for a pact.
+// RequestPublish makes Finish add one Publish effect for a pact. The effect has Rewind if any request has set rewind.
 func (t *Txn) RequestPublish(name crdt.Pact, rewind bool) {
 	if t.publish == nil {
 		t.publish = map[crdt.Pact]bool{}
@@ -116,8 +116,9 @@ func (t *Txn) AddJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Lin
 // JournalLines returns the journal lines of a preview.
 func (t *Txn) JournalLines() []journal.RecordLine { return t.lines }
 
-// SpendRow charges the rows of one op, link or hold to the step's write budget. Charge only work
-// that the next step need not repeat; otherwise that step would stop at the same place.
+// SpendRow charges the rows of one op, link or hold to the step's write budget, which keeps a record with thousands of entries
+// from exceeding a transaction. Charge only work that the next step need not repeat. Otherwise that step would stop at the same
+// place.
 func (t *Txn) SpendRow() { t.spentBytes += plan.RowOverheadBytes }
 
 // SpendBytes charges a text of n bytes to the step's write budget.
@@ -126,5 +127,5 @@ func (t *Txn) SpendBytes(n int) { t.spentBytes += n }
 // Spent returns how much of the write budget is used, in bytes.
 func (t *Txn) Spent() int { return t.spentBytes }
 
-// BudgetExhausted reports whether the remaining entries must be left to a later step.
+// BudgetExhausted reports whether the write budget is used up, so that the remaining work must be left to a later step.
 func (t *Txn) BudgetExhausted() bool { return t.spentBytes > plan.MaxStepBytes }

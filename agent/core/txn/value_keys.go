@@ -7,7 +7,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// disclosedKeys caches the value keys of the record that a step has opened last.
+// A site that joins a pact may get records that are older than its membership. Another member then discloses value keys, which
+// decrypt the values of one record, in a register of that record. This file adds those keys to the agent's keyring.
+
+// disclosedKeys caches the value keys of the record that a step has decrypted last.
 type disclosedKeys struct {
 	keyring *keyring.Keyring
 	record  crdt.Key
