@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Load returns the open intent of a record, or nil. Callers share it, so one that changes it must
+// Load returns the open intent of a record, or nil. All callers get the same object, so a caller that changes the intent must
 // Save or Delete it.
 func Load(t *txn.Txn, system string, record crdt.RecordID) (*plan.Intent, error) {
 	return Read(t.Tx, system, record)
@@ -87,8 +87,9 @@ func List(tx store.Tx, system string) ([]*plan.Intent, error) {
 	return openIntents.Range(system).List(tx)
 }
 
-// CanStartCreate reports false while a system that allows one create at a time has one in flight.
-// The backlog keeps its order meanwhile, and continues when the result arrives.
+// CanStartCreate reports whether a create may start now. A system without correlation keys allows only one create at a time, so
+// the result is false while such a system has a create in flight. The queued creates keep their order meanwhile, and continue
+// when the result arrives.
 func CanStartCreate(t *txn.Txn, system string) (bool, error) {
 	if t.Config.Systems[system].Capabilities.Correlation {
 		return true, nil

@@ -6,7 +6,8 @@ import (
 	"github.com/entente-sync/entente/agent/store/journal"
 )
 
-// journalWrite adds journal lines about the progress of a write.
+// journalWrite adds journal lines about the progress of a write. The start of a write with fields gets one line per field.
+// Anything else gets a single line, which for an entry is in the entry's own journal.
 func journalWrite(t *txn.Txn, system string, in *plan.Intent, kind journal.Kind) {
 	sys, ok := t.Config.Systems[system]
 	if !ok {

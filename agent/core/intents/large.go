@@ -11,7 +11,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// addLargeValues sets the fields Large and Replaced of the effect of an intent.
+// addLargeValues tells the driver about the values of a write that are too large for an op. It sets e.Large to the large values
+// that the intent writes, whose content the driver must fetch. It sets e.Replaced to the fields whose large values the intent
+// overwrites or deletes, whose content the driver must keep.
 func addLargeValues(t *txn.Txn, in *plan.Intent, e *effect.Write) error {
 	b := t.BindingOf(e.System)
 	replace := func(f crdt.Field, before model.Tuple) {

@@ -13,6 +13,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// A backfill of 5,000 tickets may send 5,000 e-mails if the receiving system cannot suppress its notifications. This file
+// estimates their number in advance. Each agent lists such systems in its lease, and [ListNotifiers] collects them from all
+// sites.
+
 // WriteCount counts the writes that copy records to one system.
 type WriteCount struct{ Records, Comments, Worklogs, Attachments uint64 }
 
@@ -56,16 +60,17 @@ func OutgoingWrites(b model.Binding, rec *connectors.Record) WriteCount {
 type Notifier struct {
 	Site   crdt.Site
 	System string
-	// Advice is connectors.Capabilities.QuietAdvice. That of another site is untrusted text.
+	// Advice tells an administrator how to turn the notifications off; see connectors.Capabilities.QuietAdvice. Advice from
+	// another site is untrusted text.
 	Advice string
 
-	writes []string // notifiesRecords and names of collections
+	writes []string // the kinds of writes that notify: notifiesRecords and names of collections
 }
 
 // notifiesRecords stands for creates and updates in Notifier.writes.
 const notifiesRecords = "records"
 
-// Filter returns the writes that may cause a notification.
+// Filter returns the part of c that may cause a notification in the system.
 func (n *Notifier) Filter(c WriteCount) WriteCount {
 	keep := func(name string, count uint64) uint64 {
 		if slices.Contains(n.writes, name) {
@@ -79,7 +84,8 @@ func (n *Notifier) Filter(c WriteCount) WriteCount {
 	}
 }
 
-// LocalNotifier describes one of the agent's systems. It has no writes if all are quiet.
+// LocalNotifier describes one of the agent's own systems. The result lists no writes if the system can suppress all
+// notifications.
 func LocalNotifier(cfg *model.Config, system string) Notifier {
 	sys := cfg.Systems[system]
 	n := Notifier{Site: cfg.Site, System: system, Advice: sys.Capabilities.QuietAdvice}
@@ -94,7 +100,7 @@ func LocalNotifier(cfg *model.Config, system string) Notifier {
 	return n
 }
 
-// LeaseParts returns the members that describe n in a lease, or nil if it has no writes.
+// LeaseParts returns the map entries that describe n in the agent's lease, or nil if no write causes a notification.
 func (n *Notifier) LeaseParts() map[string]value.Value {
 	if len(n.writes) == 0 {
 		return nil
@@ -102,8 +108,8 @@ func (n *Notifier) LeaseParts() map[string]value.Value {
 	return map[string]value.Value{"notifies": connectors.SetOf(n.writes), "advice": value.Text(n.Advice)}
 }
 
-// ListNotifiers returns the systems of a pact that cannot suppress all notifications, and the
-// other members that have no lease yet, whose systems are unknown.
+// ListNotifiers returns the systems of a pact, at all sites, that cannot suppress all notifications. unknown lists the other
+// members that have no lease yet, so that their systems are unknown.
 func ListNotifiers(tx store.Tx, cfg *model.Config, name crdt.Pact) (found []Notifier, unknown []crdt.Site, err error) {
 	p := cfg.Pacts[name]
 	if p == nil {
@@ -122,7 +128,8 @@ func ListNotifiers(tx store.Tx, cfg *model.Config, name crdt.Pact) (found []Noti
 	for i := range leases {
 		site, agent, isLease := leases[i].Op.Key.Field.LinkOf()
 		systems, err := cfg.Keyring.Open(&leases[i].Op)
-		if !isLease || err != nil || !p.IsMember(site) || site == cfg.Site && agent == string(cfg.Agent) {
+		isOwn := site == cfg.Site && agent == string(cfg.Agent)
+		if !isLease || err != nil || !p.IsMember(site) || isOwn {
 			continue
 		}
 		known[site] = true

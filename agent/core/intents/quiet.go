@@ -8,11 +8,12 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Writes that only copy a record's existing content are quiet: they ask the system not to notify
-// its users. A record's age does not distinguish a backfill from a live edit, because a user may
-// share an old record today. So the site that shares a record by a backfill marks it in a
-// crdt.BackfillField, and everything up to the stamp of that mark counts as backfill. So does
-// everything from before a system was first connected.
+// Writes that only copy a record's existing content are quiet: they ask the system not to notify its users. A record's age does
+// not distinguish a backfill from a live edit, because a user may share an old record today. So the site that shares a record by
+// a backfill marks the record in a crdt.BackfillField. All content up to the stamp of that mark counts as backfill.
+//
+// All content from before a system was first connected also counts as backfill, and is called the system's first load. This
+// file stores the times that decide which content that is.
 
 var backfillTimes = table.BackfillTimes.Buffered()
 
@@ -27,8 +28,9 @@ func PutBackfillTimes(t *txn.Txn, system string, times *agentv1.BackfillTimes) e
 	return backfillTimes.At(system).Put(t.Tx, times)
 }
 
-// InitBackfillTimes records when a system was first connected, if that is new. A store that
-// replaces a lost one has no first load: the changes that it missed were live edits.
+// InitBackfillTimes records the present as the time when a system was first connected, unless the system has backfill times
+// already. If replacesLostStore is true, the times stay zero. Such a store has no first load, because the changes that it has
+// missed were live edits.
 func InitBackfillTimes(t *txn.Txn, system string, replacesLostStore bool) error {
 	row := backfillTimes.At(system)
 	times, known, err := row.Get(t.Tx)
@@ -44,8 +46,8 @@ func InitBackfillTimes(t *txn.Txn, system string, replacesLostStore bool) error 
 	return row.Put(t.Tx, times)
 }
 
-// CorrectBackfillTimes moves the backfill times of a system to the present if the agent's clock has been set back
-// to before them. New records would otherwise count as old ones until the clock has caught up.
+// CorrectBackfillTimes moves the backfill times of a system to the present, if the agent's clock has been set back to before
+// those times. New records would otherwise count as old records until the clock has caught up.
 func CorrectBackfillTimes(t *txn.Txn, system string) error {
 	times, err := LoadBackfillTimes(t, system)
 	if err != nil {
@@ -59,8 +61,8 @@ func CorrectBackfillTimes(t *txn.Txn, system string) error {
 	return PutBackfillTimes(t, system, times)
 }
 
-// ForgetFirstLoad undoes InitBackfillTimes for the systems of a pact, in a store that turns out to
-// replace a lost one. A time that a job has set stays.
+// ForgetFirstLoad undoes InitBackfillTimes for the systems of a pact, in a store that turns out to replace a lost store. A time
+// that a job has set stays.
 func ForgetFirstLoad(t *txn.Txn, name crdt.Pact) error {
 	for _, system := range t.SystemsOf(name) {
 		times, err := LoadBackfillTimes(t, system)

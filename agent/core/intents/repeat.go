@@ -15,8 +15,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
-// A system with Capabilities.IdempotentDeltas applies the deltas of one correlation key once. If the
-// outcome of such an update is unknown, the agent repeats it until the system responds.
+// A delta is a write that adds to a number, such as 5 more items in stock. A system with Capabilities.IdempotentDeltas applies
+// the deltas of one correlation key only once. If the outcome of such an update is unknown, the agent can therefore repeat the
+// update until the system responds.
 
 // StartDeltas is StartWrite for an update that only adds to numbers, in a system with
 // Capabilities.IdempotentDeltas. Each field of in has one local value.
@@ -39,7 +40,7 @@ func deltaWrite(in *plan.Intent) connectors.Write {
 	return w
 }
 
-// Repeat sends an update for which CanRepeat holds again.
+// Repeat sends an update from StartDeltas again. [plan.Env.CanRepeat] must be true for the update.
 func Repeat(t *txn.Txn, system string, in *plan.Intent) error {
 	in.State = plan.IntentInFlight
 	in.Attempts++

@@ -11,6 +11,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file defines the tables of intents, and the compact encoding of their rows. Each function that writes a part of a row has
+// a counterpart that must read the same values in the same order.
+
 var (
 	openIntents        = table.Pack(table.Intents, writeIntent, readIntent).Buffered()
 	suspendedIntents   = table.Pack(table.SuspendedIntents, writeIntent, readIntent)
@@ -24,7 +27,7 @@ type EarlyWrite struct {
 	Intent *plan.Intent
 }
 
-// EarlyWrites has a row for each group of such writes.
+// EarlyWrites has a row for each group of early writes that were started together.
 var EarlyWrites = table.Pack(table.EarlyWrites,
 	func(w *table.Writer, group []EarlyWrite) {
 		var list packer
@@ -43,7 +46,7 @@ var EarlyWrites = table.Pack(table.EarlyWrites,
 		return group
 	})
 
-// packer packs a list of intents. It stores each version as its difference from the one before.
+// packer encodes or decodes a list of intents. It stores each version as its difference from the previous version.
 type packer struct{ last shadow.Version }
 
 func writeIntent(w *table.Writer, in *plan.Intent) { new(packer).write(w, in) }
@@ -94,7 +97,7 @@ func (p *packer) read(r *table.Reader) *plan.Intent {
 	return in
 }
 
-// writeValues makes no difference between an empty tuple and nil.
+// writeValues encodes a tuple. An empty tuple and nil have the same encoding.
 func writeValues(w *table.Writer, values model.Tuple) {
 	if len(values) == 0 {
 		values = nil
@@ -128,7 +131,8 @@ func (p *packer) readVersion(r *table.Reader) shadow.Version {
 	return p.last
 }
 
-// writeEntry packs what only the write of an entry has. Of an attachment it keeps the name and size.
+// writeEntry encodes the fields that an intent has only if it writes an entry. Of an attachment it keeps the name and the size,
+// but not the content.
 func writeEntry(w *table.Writer, in *plan.Intent) {
 	e := &in.Entry
 	w.Flags(e.Internal)
@@ -186,7 +190,8 @@ func readDuplicate(r *table.Reader) *plan.Duplicate {
 	return d
 }
 
-// DuplicateRow returns the row that marks a local record as the duplicate that a late create has made.
+// DuplicateRow returns the row that marks a local record as a duplicate. A duplicate arises if a create times out, the agent
+// creates the record again, and then the first create takes effect after all.
 func DuplicateRow(system string, key connectors.Key) table.Row[*plan.Duplicate] {
 	return duplicates.At(system, string(key))
 }

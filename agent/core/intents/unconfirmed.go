@@ -82,8 +82,9 @@ func SaveUnconfirmed(t *txn.Txn, system string, in *plan.Intent) error {
 	return unconfirmedRow(system, in).Put(t.Tx, in)
 }
 
-// Redirect closes an intent whose local key now belongs to the record id. An update that is in flight
-// may change that record, and so becomes one of its unconfirmed writes, without versions.
+// Redirect closes an intent whose local key is now linked to another shared record, id. If the intent is an update in flight, it
+// may still change the local record. It is then kept as an unconfirmed write of the record id. Its versions are left out,
+// because they belong to the former record.
 func Redirect(t *txn.Txn, system string, in *plan.Intent, id crdt.RecordID) error {
 	if in.Kind == connectors.WriteUpdate && in.State == plan.IntentInFlight {
 		late := plan.Intent{ID: in.ID, Kind: in.Kind, State: plan.IntentInDoubt, Record: id, Key: in.Key, CalledMillis: in.CalledMillis, SinceMillis: t.Now}
