@@ -14,6 +14,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// Staff can control the sync from a ticket, by writing a command such as "/escalate" or "/link OPS-12" on the first line of an
+// internal note. The lines below the command are its remarks. This file recognizes such notes, starting at [ParseCommand].
+
 // The names of the commands.
 const (
 	Escalate = "escalate"
@@ -25,22 +28,23 @@ const (
 // Command is the first line of a note that asks the agent for something.
 type Command struct {
 	Name string
-	// Argument is the word after the name, or "". If it has several words, the command must be refused.
+	// Argument is the text after the name, such as "OPS-12", or "". If it has several words, the command must be refused.
 	Argument string
 }
 
-// maxCommandBytes limits the comments that are converted to find a command.
+// maxCommandBytes is the size above which a comment is not searched for a command.
 const maxCommandBytes = 16 << 10
 
-// commandPattern allows for the URL that a system adds to a ticket's number.
+// commandPattern matches a command with at most one argument. It allows for a URL in parentheses, which a system may add to a
+// ticket's number.
 var commandPattern = regexp.MustCompile(`(?i)^/(escalate|link|unlink|sync)(?:[ \t]+(\S{1,500})(?: \(\S+\))?)?$`)
 
-// wordyPattern matches a command with a remark on its line. Its author gets an answer, instead of waiting in vain. It
-// leaves out /sync, which may as well be a path.
+// wordyPattern matches a command with a remark on the same line. It is recognized so that its author gets an answer, instead of
+// waiting in vain. The pattern leaves out /sync, which may as well be a path.
 var wordyPattern = regexp.MustCompile(`(?i)^/(escalate|link|unlink)[ \t]+(\S+[ \t].+)$`)
 
-// ParseCommand returns the command that a comment's first line spells, whoever wrote it. Only the agent's own
-// comments never have one, because they carry the text of partners.
+// ParseCommand returns the command on a comment's first line, and whether there is a command. It does not check the author's
+// rights; see [MayRun]. The agent's own comments never count as commands, because they carry the text of partners.
 func ParseCommand(c *connectors.Entry) (command Command, ok bool) {
 	if c.Author.Self || len(c.Body) > maxCommandBytes || !namesCommand(c.Body) {
 		return command, false
@@ -61,8 +65,9 @@ func ParseCommand(c *connectors.Entry) (command Command, ok bool) {
 // attemptPattern matches a word with a slash that begins or ends a line, which is where people put a command.
 var attemptPattern = regexp.MustCompile(`(?im)^([/\\] ?[a-z]{3,12})(?:[.,:!]*$|[ :]+(\S+)[.,!]*$|[,: ]+(.+)$)|[ \t]([/\\][a-z]{3,12})(?: \S*\d)?[.,!?]*$`)
 
-// ParseAttempt returns the word in a staff member's internal note that looks like a command, and the name of that command.
-// It reports false for a note that [ParseCommand] accepts. The word is then misspelled, or not at the beginning of the note.
+// ParseAttempt finds a failed attempt at a command in a staff member's internal note: a word that is misspelled, such as
+// "/escalte", or that is not at the beginning of the note. It returns the word, and the name of the command that was probably
+// meant. ok is false if there is no such word, or if [ParseCommand] accepts the note.
 func ParseAttempt(c *connectors.Entry) (word, name string, ok bool) {
 	if _, isCommand := ParseCommand(c); isCommand || !IsByStaff(c) || len(c.Body) > maxCommandBytes || Of(c) != "" {
 		return "", "", false
@@ -101,8 +106,8 @@ func Remarks(c *connectors.Entry) string {
 	return strings.TrimSpace(rest)
 }
 
-// RemarksFor returns the remarks of an /escalate that staff have written for one of addressees, or "". Those are in
-// lower case, and "" stands for the command alone.
+// RemarksFor returns the remarks of c if c is an /escalate that staff have written for one of addressees, and otherwise "".
+// addressees are arguments of the command, in lower case. The addressee "" stands for the command without an argument.
 func RemarksFor(c *connectors.Entry, addressees []string) string {
 	if len(addressees) == 0 || !IsByStaff(c) {
 		return ""
@@ -113,7 +118,8 @@ func RemarksFor(c *connectors.Entry, addressees []string) string {
 	return Remarks(c)
 }
 
-// namesCommand is a fast test that spares most comments the conversion. HTML may escape the slash.
+// namesCommand reports whether body may contain a command. It is a fast test that spares most comments the conversion to plain
+// text. It also looks for a semicolon before the name, because HTML may escape the slash as an entity.
 func namesCommand(body string) bool {
 	body = strings.ToLower(body)
 	for _, name := range [...]string{Escalate, Link, Unlink, Sync} {
@@ -124,7 +130,8 @@ func namesCommand(body string) bool {
 	return false
 }
 
-// IsCommand reports whether c is an internal note with a command. Only its remarks can be synced, even if it may not run.
+// IsCommand reports whether c is an internal note with a command. Of such a note, only the remarks can be synced. That also
+// applies if the command may not run.
 func IsCommand(c *connectors.Entry) bool {
 	if !c.Internal {
 		return false
@@ -144,8 +151,8 @@ func IsByStaff(c *connectors.Entry) bool {
 // AnswerTo returns the mark of the note that answers the command in the comment with the given key.
 func AnswerTo(comment string) Mark { return New(Answer, comment) }
 
-// ReleaseMarked returns rec with an ordinary comment in place of each internal note that staff have begun with the word
-// mark, which may be "". The comment lacks that word. rec is not changed.
+// ReleaseMarked lets staff send an internal note to the other side, by beginning the note with the word mark. It returns a copy
+// of rec in which each such note is an ordinary comment without that word. If mark is "", it returns rec. It never changes rec.
 func ReleaseMarked(rec *connectors.Record, mark string) *connectors.Record {
 	if mark == "" || len(rec.Comments()) == 0 {
 		return rec
@@ -166,8 +173,8 @@ func ReleaseMarked(rec *connectors.Record, mark string) *connectors.Record {
 	return &out
 }
 
-// LinkIn returns the /link command that the value of a field stands for, as a note whose key depends only on that value.
-// It reports false if the field is empty.
+// LinkIn treats the value of a local field as a /link command. For the value "OPS-12" it returns an internal note with the text
+// "/link OPS-12". The note's key depends only on the field's name and value. ok is false if the field is empty.
 func LinkIn(rec *connectors.Record, field string) (note connectors.Entry, ok bool) {
 	v := rec.Fields[field]
 	number := strings.Join(strings.Fields(v.AsText()), " ")

@@ -1,7 +1,9 @@
-// Package notemark marks the notes that the agent writes for a ticket's users, and recognizes them. The mark is stored
-// with the note, so it survives the loss of the agent's store, and users do not see it. It is in the note's correlation
-// key if the system stores one, and otherwise at the end of its text, in characters that have no width. The package
-// also recognizes the commands that staff write in notes.
+// Package notemark marks the notes that the agent writes for a ticket's users, and recognizes those notes later. The mark is
+// stored with the note, so it survives the loss of the agent's store. Users do not see it. If the system stores correlation
+// keys, the mark is in the note's correlation key. Otherwise it is at the end of the note's text, in characters that have no
+// width.
+//
+// The package also recognizes the commands that staff write in notes.
 //
 // It imports nothing else of agent.
 package notemark
@@ -26,13 +28,13 @@ const (
 	Unlinked Kind = '9' // an operator has unlinked the record; see UnlinkedAt
 	Links    Kind = 'a' // the record's numbers in other systems
 	Stopped  Kind = 'b' // the record is no longer synced with another system
-	Resumed  Kind = 'c' // all systems sync it again
+	Resumed  Kind = 'c' // all systems sync the record again
 	Change   Kind = 'd' // a change that the binding reports under on_change
 	Edit     Kind = 'e' // an edit that lost a conflict or is held
 	Answer   Kind = 'f' // the result of a command
 )
 
-// Mark is a Kind and 11 further hex digits.
+// Mark identifies a note within its record. It has 12 hex digits, of which the first is the Kind.
 type Mark string
 
 const (
@@ -40,7 +42,7 @@ const (
 	markBits   = 4 * markDigits
 )
 
-// New returns the mark of the note that the parts identify within one record.
+// New returns the mark of a note. parts distinguish the note from the other notes of the same kind in the same record.
 func New(kind Kind, parts ...string) Mark { return Mark(string(kind) + hash(parts...)[:markDigits-1]) }
 
 func hash(parts ...string) string {
@@ -48,16 +50,16 @@ func hash(parts ...string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// UnlinkedAt returns the mark of the note that a record of a system was unlinked at a time of the agent's clock. Unlike the link,
-// the note survives a restore of the hub.
+// UnlinkedAt returns the mark for the note which says that a record of a system was unlinked. The mark includes millis, the time
+// of the unlinking on the agent's clock. Unlike the link register, the note survives a restore of the hub.
 func UnlinkedAt(system string, millis int64) Mark {
 	return Mark(fmt.Sprintf("%.*s%08x", unlinkedHead, New(Unlinked, system), millis/1000))
 }
 
-// unlinkedHead is the length of the part of such a mark that precedes the time.
+// unlinkedHead is the number of digits that precede the time in a result of UnlinkedAt.
 const unlinkedHead = 4
 
-// IsUnlinkAfter reports whether m is a result of [UnlinkedAt] for the system and a later second.
+// IsUnlinkAfter reports whether m is a result of [UnlinkedAt] for the given system, with a time in a later second than millis.
 func (m Mark) IsUnlinkAfter(system string, millis int64) bool {
 	earliest := UnlinkedAt(system, millis)
 	return m > earliest && m[:unlinkedHead] == earliest[:unlinkedHead]
@@ -71,7 +73,8 @@ func (m Mark) Kind() Kind {
 	return Kind(m[0])
 }
 
-// correlationPrefix begins the correlation key of a note. The key of a copy is a hash, which has it only by chance.
+// correlationPrefix begins the correlation key of a note. The correlation key of a copied comment is a hash, which has this
+// prefix only by chance.
 const correlationPrefix = "e07e07e07e"
 
 // Correlation returns the connectors.Write.Correlation that marks a note in the given record.
@@ -79,7 +82,7 @@ func (m Mark) Correlation(record connectors.Key) string {
 	return (correlationPrefix + string(m) + hash(string(record)))[:32]
 }
 
-// In a text, a mark is a zero followed by its bits. These characters stand for the two digits.
+// In a text, a mark is written in binary, after a leading zero. These invisible characters stand for the two binary digits.
 const (
 	zero = "\u200b" // zero width space
 	one  = "\u200c" // zero width non-joiner
@@ -91,7 +94,7 @@ var (
 	showBits      = strings.NewReplacer(zero, "0", one, "1")
 )
 
-// Hide returns CommonMark that looks like markdown and has the mark m. It is for a system that stores no correlation keys.
+// Hide returns the text markdown with the mark m appended invisibly. It is for a system that stores no correlation keys.
 func (m Mark) Hide(markdown string) string {
 	bits, _ := strconv.ParseUint(string(m), 16, markBits) // a mark has only hex digits
 	// The space keeps the mark out of a URL that a system turns into a link. A table or a block of code must end first.
@@ -102,8 +105,9 @@ func (m Mark) Hide(markdown string) string {
 	return markdown + separator + hideBits.Replace(fmt.Sprintf("%0*b", markBits+1, bits))
 }
 
-// Of returns the mark of a comment, or "" if it is not a note. An internal comment counts regardless of its author, because
-// the agent's account may have changed. A user's public comment into which a note was pasted does not count.
+// Of returns the mark of a comment, or "" if the comment is not a note of the agent. An internal comment with a mark counts as a
+// note regardless of its author, because the agent's account may have changed. A user's public comment into which a note was
+// pasted does not count.
 func Of(c *connectors.Entry) Mark {
 	if rest, ok := strings.CutPrefix(c.Correlation, correlationPrefix); ok && len(rest) >= markDigits {
 		return Mark(rest[:markDigits])
@@ -126,8 +130,8 @@ func Of(c *connectors.Entry) Mark {
 	return Mark(fmt.Sprintf("%0*x", markDigits, bits))
 }
 
-// Defuse removes the marks from a text, also those that would appear if a system dropped other characters. Apply it to
-// text from elsewhere that the agent writes into a comment.
+// Defuse removes the marks from a text, including the marks that would appear if a system dropped other characters. Apply it to
+// any text from elsewhere that the agent writes into a comment, so that the comment cannot pass for a note.
 func Defuse(text string) string {
 	if strings.Count(text, zero)+strings.Count(text, one) <= markBits {
 		return text
