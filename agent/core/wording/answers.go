@@ -7,6 +7,9 @@ import (
 	"github.com/entente-sync/entente/connectors/markup"
 )
 
+// This file has the agent's answers to the commands that staff write in internal notes: /escalate, /link, /unlink and /sync. The
+// counterparts of a ticket are the tickets on other sides with which it is synced.
+
 // The answers to commands that need no details.
 const (
 	NotLinked       = "This ticket is not linked to another one. Write /escalate to share it, or /link and a number to link it."
@@ -92,7 +95,7 @@ func AlreadyShared(others []Ticket) string {
 	return "This ticket is already synced with " + Links(others) + "."
 }
 
-// Unsent describes what a ticket has that its counterparts lack.
+// Unsent describes the content of a ticket that has not reached its counterparts.
 type Unsent struct {
 	Held       int  // the number of changes that wait for an administrator
 	NewFile    bool // a file waits for its comment
@@ -125,12 +128,12 @@ func UnlinkedFrom(others []Ticket) string {
 	return "Unlinked from " + Links(others) + ". Comments and changes are no longer shared, and both tickets keep their content."
 }
 
-// NowLinked answers a /link that has made an ordinary pair.
+// NowLinked answers a /link after which the two tickets sync in both directions, so that neither only follows the other.
 func NowLinked(other Ticket) string {
 	return Linked(LinkedTo, []Ticket{other}) + " Both tickets keep their title and description until one is edited."
 }
 
-// WithKeptRemarks adds to an answer, which may be "", that the text below the command was not sent.
+// WithKeptRemarks appends a sentence to answer, which may be "". The sentence says that the text below the command was not sent.
 func WithKeptRemarks(answer string) string {
 	return strings.TrimSpace(answer + " The text below the command was not passed on; it stays in this ticket.")
 }

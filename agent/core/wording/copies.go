@@ -9,7 +9,10 @@ import (
 	"github.com/entente-sync/entente/connectors/markup"
 )
 
-// These stand in the copy of a comment. They have only characters that every format stores as they are.
+// This file has the texts that Entente adds to copies. A copied comment begins with a byline, such as "Alice Archer (Jira):".
+// A copied description begins with an intro, such as "Copied from Jira OPS-1."
+
+// These texts appear in the copy of a comment. They have only characters that every format stores unchanged.
 const (
 	Correction = "Correction of an earlier comment" // precedes the new text if the first copy cannot be edited
 	Withdrawn  = "(withdrawn)"                      // replaces the text of a copy that cannot be deleted
@@ -21,7 +24,8 @@ type Author struct {
 	Customer bool
 	Side     Side
 	At       time.Time // zero if unknown
-	// Late means that the copy is written long after the original, so that its own time would mislead.
+	// Late is true if the copy is written long after the original, so that the time which the system shows for the copy would
+	// mislead.
 	Late bool
 }
 
@@ -67,7 +71,8 @@ func UnderByline(byline, text string) string {
 	return strings.TrimSuffix(byline+" "+text, " ")
 }
 
-// CutByline undoes [Author.Byline] and [UnderByline], for a copy that is passed on to a third system. The author has no time.
+// CutByline undoes [Author.Byline] and [UnderByline], for a copy that is passed on to a third system. It returns the author,
+// without a time, and the text after the byline. If found is false, text has no byline, and rest is all of text.
 func CutByline(text string) (a Author, rest string, found bool) {
 	match := bylinePattern.FindStringSubmatch(text)
 	if match == nil {
@@ -76,12 +81,13 @@ func CutByline(text string) (a Author, rest string, found bool) {
 	return Author{Name: unescape(match[1]), Customer: match[2] != "", Side: Side{Name: unescape(match[3])}}, text[len(match[0]):], true
 }
 
-// ShowsTime reports whether the byline of a copy has a time. The copy may be in any format, and original is its text
-// without the byline.
+// ShowsTime reports whether the byline of a copied comment has a time. copied is the copy, in any format. original is the text
+// of the comment without the byline.
 func ShowsTime(copied, original string) bool {
 	return len(timePattern.FindAllStringIndex(copied, -1)) > len(timePattern.FindAllStringIndex(original, -1))
 }
 
+// unescape returns the plain text that markdown shows, or markdown itself if it cannot be parsed.
 func unescape(markdown string) string {
 	text, err := markup.VisibleText(markup.Markdown, markdown)
 	if err != nil {
@@ -91,7 +97,8 @@ func unescape(markdown string) string {
 }
 
 // The intro is the first paragraph of a copy's description. It belongs to that copy only, so it is cut off before the
-// description is synced. introEnd has no width, and tells the intro from a sentence that a person has typed.
+// description is synced. The intro ends with introEnd, which is invisible and distinguishes it from a sentence that a person has
+// typed.
 const (
 	introEnd   = "\u200b\u200b\u200b"
 	reportedBy = "Reported by "
@@ -103,8 +110,8 @@ var (
 	requesterPattern = regexp.MustCompile(`^` + reportedBy + `(.+?)( \(` + customer + `\))? in `)
 )
 
-// Intro returns the paragraph that names a copy's requester and its original, such as "Reported by Grace Gordon (customer)
-// in Zendesk #1." The requester may have no name. oneWay adds that nothing is sent back.
+// Intro returns the paragraph that names a copy's requester and its original, such as "Reported by Grace Gordon (customer) in
+// Zendesk #1." If the requester has no name, it names only the original. If oneWay is true, it adds that nothing is sent back.
 func Intro(requester Author, original Ticket, oneWay bool) string {
 	text := copiedFrom + original.Link() + "."
 	if name := cleanName(requester.Name); name != "" {
@@ -119,12 +126,14 @@ func Intro(requester Author, original Ticket, oneWay bool) string {
 	return text + " " + introEnd // the space keeps the end out of a URL that a system turns into a link
 }
 
-// MayHaveIntro is a fast test for a text in any format. It is true whenever [CutIntro] finds something in its CommonMark.
+// MayHaveIntro is a fast test for a text in any format. It is true whenever [CutIntro] would find an intro after the text's
+// conversion to CommonMark.
 func MayHaveIntro(text string) bool {
 	return strings.Contains(text, reportedBy) || strings.Contains(text, copiedFrom)
 }
 
-// CutIntro returns the [Intro] in a description, or "", and the description without it. The text may also be plain.
+// CutIntro returns the [Intro] in a description, or "", and the description without the intro. text may be CommonMark or plain
+// text.
 func CutIntro(text string) (intro, rest string) {
 	if !strings.Contains(text, introEnd) {
 		return "", text
@@ -144,7 +153,7 @@ func WithIntro(intro, text string) string {
 	return intro + "\n\n" + text
 }
 
-// RequesterIn returns the person whom an [Intro] names. The result has no name if it names nobody.
+// RequesterIn returns the person whom an [Intro] names. The result is zero if the intro names nobody.
 func RequesterIn(intro string) Author {
 	match := requesterPattern.FindStringSubmatch(intro)
 	if match == nil {

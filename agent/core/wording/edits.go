@@ -8,10 +8,13 @@ import (
 	"github.com/entente-sync/entente/connectors/markup"
 )
 
+// This file has the notes about a change that did not sync: it has lost a conflict, was not sent, or was not accepted.
+
 // Change is something that a user has done to a ticket.
 type Change struct {
 	By string // the user's name, or ""
-	// Exactly one of these is set, except for the creation of the ticket.
+	// Field is the label of the changed field, and File is the name of the attached file. Exactly one of Field, File and Entry
+	// is set, unless the change is the creation of the ticket.
 	Field, File string // the label of a field, or the name of a file
 	Entry       string // "comment" or "worklog"
 	// Text is the new value of a field, or the text of an entry.
@@ -26,7 +29,7 @@ func owned(name, noun string) string {
 	return markup.Literal(name) + "'s " + noun
 }
 
-// subject begins a sentence about c.
+// subject returns the words that begin a sentence about c, such as "Alice Archer's change to Priority".
 func (c Change) subject() string {
 	switch {
 	case c.File != "":
@@ -55,13 +58,13 @@ func (c Change) note(headline Block, rest ...Block) Note {
 	return append(append(Note{headline}, c.quoted()...), rest...)
 }
 
-// Replaced describes an edit that has lost a conflict with the value theirs.
+// Replaced describes an edit that has lost a conflict. theirs is the value that has won, and by is the side that entered it.
 func Replaced(c Change, by Side, theirs string) Note {
 	return c.note(paragraph("**%s was replaced.** Someone %s changed it at about the same time, and their value was kept.", c.subject(), by.place()),
 		paragraph("Kept from %s:", by), quote(theirs), paragraph("If the value entered here is the right one, enter it again."))
 }
 
-// Disputed describes a conflict that a person must decide.
+// Disputed describes a conflict that a person must decide. theirs is the competing value, and by is the side that entered it.
 func Disputed(c Change, by Side, theirs string) Note {
 	return c.note(paragraph("**%s needs a decision.** Someone %s changed it too, and the two tickets now differ.", markup.Literal(c.Field), by.place()),
 		paragraph("Entered %s:", by.place()), quote(theirs),
@@ -92,7 +95,8 @@ func NotSent(c Change, to Side, o Obstacle) Note {
 	return c.note(paragraph("**%s was not sent to %s.** %s", c.subject(), to, o.reason), paragraph("%s", o.advice))
 }
 
-// Required describes a required field that is empty. shared means that the other side has an earlier value of it.
+// Required describes a required field that is empty. shared is true if the ticket is already shared, so that the other side has
+// an earlier value of the field.
 func Required(field string, to Side, shared bool) Note {
 	if shared {
 		return Note{paragraph("**%s is required, but it is empty.** The ticket %s keeps its previous value until you fill it in.", markup.Literal(field), to.place())}
@@ -133,7 +137,7 @@ var (
 
 const enterByHand = "Enter the value here by hand, or ask your administrator to check the sync."
 
-// NotApplied describes a received value that this system cannot take. message is the system's own, or "".
+// NotApplied describes a received value, text, that this system cannot take. message is the system's own error message, or "".
 func NotApplied(field, text string, from Side, r Rejection, message string) Note {
 	n := Note{paragraph("**%s was changed %s, but could not be changed here.** %s", markup.Literal(field), from.place(), r.reason), paragraph("Entered %s:", from.place()), quote(text)}
 	if message != "" {

@@ -7,6 +7,9 @@ import (
 	"github.com/entente-sync/entente/connectors/markup"
 )
 
+// This file has the notes that tell a ticket's users when a link begins, ends or resumes. The counterpart of a ticket is the
+// ticket on another side with which it is synced.
+
 // Relation is how a ticket is related to its counterpart.
 type Relation uint8
 
@@ -30,8 +33,9 @@ func Linked(r Relation, others []Ticket) string {
 	return text
 }
 
-// RelationIn returns the relation to the other ticket that a comment in any format announces, if it begins with a result of
-// [Linked] that has that ticket's number. A ticket without a number stands for any.
+// RelationIn recognizes a comment, in any format, that begins with a result of [Linked]. It returns the relation that the
+// comment announces. It reports false if the comment does not begin that way, or lacks the number of the ticket other. If other
+// has no number, any such comment counts.
 func RelationIn(format markup.Format, comment string, other Ticket) (Relation, bool) {
 	text, _ := markup.VisibleText(format, comment) // an unreadable comment announces nothing
 	words := func(text string) string {
@@ -65,11 +69,11 @@ type End uint8
 const (
 	NotEnded End = iota
 	Closed       // the counterpart is closed for good
-	Unshared     // it no longer meets the condition for sharing, as when a tag was removed
-	Unlinked     // a person has unlinked it
-	Deleted      // it was deleted, or is hidden from Entente's account
-	Moved        // it was moved to a project that is not synced
-	Left         // its company has left the sync
+	Unshared     // the counterpart no longer meets the condition for sharing, as when a tag was removed
+	Unlinked     // a person has unlinked the counterpart
+	Deleted      // the counterpart was deleted, or is hidden from Entente's account
+	Moved        // the counterpart was moved to a project that is not synced
+	Left         // the counterpart's company has left the sync
 )
 
 // reason completes a sentence about the counterpart.
@@ -88,6 +92,7 @@ func (e End) reason() string {
 	}
 }
 
+// subject names the ticket without a link, as in "Jira OPS-1".
 func (t Ticket) subject() string {
 	if t.Number == "" {
 		return t.Name()
@@ -108,7 +113,7 @@ func Ended(other Ticket, e End, sends bool) string {
 // Replaceable follows the result of [Ended] for a deleted copy.
 const Replaceable = "To start a new one, write /escalate in an internal note."
 
-// LateComment tells the author of a comment that it was written after the end.
+// LateComment tells the author of a comment that the comment was not sent, because the link had already ended for the reason e.
 func LateComment(author string, other Ticket, e End) Note {
 	advice := "This and later comments will be sent if the sync resumes."
 	switch e {
@@ -121,14 +126,14 @@ func LateComment(author string, other Ticket, e End) Note {
 	return Note{paragraph("%s was not sent, because %s %s. %s", Sentence(owned(author, "comment")), other.subject(), e.reason(), advice)}
 }
 
-// Unheard tells the author of a comment on a one-way copy that the side of the original cannot read it.
+// Unheard tells the author of a comment on a one-way copy that nobody on the side of the original ticket sees the comment.
 func Unheard(author string, original Side) Note {
 	return Note{paragraph("%s was not sent, because this ticket is a one-way copy. Nobody %s sees the comments here. If you need an answer, contact them directly.",
 		Sentence(owned(author, "comment")), original.place())}
 }
 
-// Stopped tells a ticket's users that it no longer meets the condition for sharing. tag is the tag whose removal has caused
-// that, or "".
+// Stopped tells a ticket's users that the ticket no longer meets the condition for sharing. tag is the tag whose removal is the
+// cause, or "".
 func Stopped(others []Ticket, tag string) Note {
 	if tag == "" {
 		return Note{paragraph("No longer synced with %s, because this ticket no longer meets the condition for sharing.", Links(others))}
@@ -136,7 +141,7 @@ func Stopped(others []Ticket, tag string) Note {
 	return Note{paragraph("No longer synced with %s, because the tag %s was removed. Add the tag again to resume.", Links(others), quoted(tag))}
 }
 
-// StoppedWithParent is like [Stopped] for a sync in which children follow a shared parent.
+// StoppedWithParent is like [Stopped], for a sync in which a ticket is also shared if its parent is shared.
 func StoppedWithParent(others []Ticket, tag string) Note {
 	reason := "does not meet the condition for sharing"
 	if tag != "" {
@@ -153,7 +158,7 @@ func Resumed(others []Ticket) string {
 // UnlinkedByOperator tells a ticket's users that an administrator has unlinked it.
 const UnlinkedByOperator = "An administrator has unlinked this ticket, so it is no longer synced."
 
-// Restricted tells a ticket's users why it is not shared although it meets the condition for that.
+// Restricted tells a ticket's users why the ticket is not shared although it meets the condition for sharing.
 func Restricted(with Side) string {
 	return fmt.Sprintf("Not shared with %s, because this ticket is restricted: it is private, has a security level, is in a private group, "+
 		"or has only internal notes. To share it, lift the restriction, or add a public reply if it has none.", with)

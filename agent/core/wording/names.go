@@ -78,7 +78,7 @@ func System(title string) Side {
 // Company returns the side for the site with the given short name.
 func Company(site string) Side { return Side{Name: Title(site), IsCompany: true} }
 
-// Sides returns one side that stands for all of the given ones, as in "Globex and Initech".
+// Sides returns one side that stands for all of the given sides, as in "Globex and Initech".
 func Sides(all []Side) Side {
 	if len(all) == 0 {
 		return Side{Name: "the other side"}
@@ -118,8 +118,8 @@ type Ticket struct {
 // validURL has the characters of RFC 3986, without the brackets that markup interprets.
 var validURL = regexp.MustCompile(`^https?://[A-Za-z0-9._~:/?#@!$&'()*+,;=%-]+$`)
 
-// NewTicket validates a number and a URL that another side has published. The number is left out unless it is one short
-// line of visible characters. The URL is left out with it, and also unless it is a plain http or https address.
+// NewTicket validates a number and a URL that another side has published. The number is kept only if it is one short line of
+// visible characters. The URL is kept only if the number is kept, and if the URL is a plain http or https address.
 func NewTicket(side Side, number, address string) Ticket {
 	t := Ticket{Side: side}
 	number = strings.TrimSpace(number)
@@ -143,6 +143,7 @@ func (t Ticket) ShownNumber() string {
 	return t.Number
 }
 
+// number returns ShownNumber as CommonMark. A number with a space is put in quotation marks.
 func (t Ticket) number() string {
 	if strings.Contains(t.Number, " ") { // a partner could put a sentence there
 		return quoted(t.Number)
@@ -165,8 +166,9 @@ func (t Ticket) Link() string {
 	return t.Side.String() + " " + t.linkedNumber()
 }
 
-// Name returns the shortest clear name of the ticket: "OPS-1" within one company, and otherwise "Redmine #12", "Globex
-// OPS-1" or "the ticket at Globex".
+// Name returns the shortest clear name of the ticket. Within one company, that is a number such as "OPS-1", or "Redmine #12" if
+// the number alone would say too little. A partner's ticket is "Globex OPS-1". A ticket without a number is "the ticket at
+// Globex".
 func (t Ticket) Name() string {
 	switch {
 	case t.Number == "":
@@ -211,6 +213,7 @@ func Value(text string) string {
 // Computed returns the result of an administrator's expression as part of a note.
 func Computed(text string) string { return markup.Literal(clip(text, maxValueLength)) }
 
+// clip cuts text after limit characters, and marks the cut.
 func clip(text string, limit int) string {
 	for i := range text {
 		if limit == 0 {
