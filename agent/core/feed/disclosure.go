@@ -21,25 +21,37 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// A site that joins a pact later gets no earlier encryption key, so it cannot open the values that were sent before it joined.
+// This file gives such a site the current values of the records that are still shared. The agent that shared a record discloses
+// each value: it publishes the key of that single value (a value key) in a register of the record.
+//
+// The work starts in AdvanceDisclosure. For each version of the pact, the agent first sweeps its systems, to learn of deleted
+// records. It then scans the local feed, makes every record due, and visits the due records. noteForDisclosure makes a record due
+// again.
+
 const (
-	// maxRecordsPerStep and maxScannedPerStep, which counts registers, limit the work of one step.
+	// maxRecordsPerStep limits the due records that one step visits.
 	maxRecordsPerStep = 128
+	// maxScannedPerStep limits the registers of the local feed that one step scans.
 	maxScannedPerStep = 1024
 	// maxOutboxLen is the length of the outbox at which disclosures wait, so that they do not delay live edits.
 	maxOutboxLen = 1024
-	// pageBytes limits the value of one register.
+	// pageBytes limits the value keys in one register. A record with more value keys uses several registers.
 	pageBytes = 1024 * keyring.DisclosureBytes
 )
 
+// dueRow returns the row that exists while key's record is due for a visit.
 func dueRow(key crdt.Key) table.Row[*agentv1.Wait] {
 	return wait.OfPact(key.Pact, wait.Disclosed).At(0, wait.Register(key.Sibling("")))
 }
 
-// noteForDisclosure schedules a visit of the record that a received register belongs to, if a later member cannot
-// open r, or if r may mean that the record is shared again. p is the view for its type.
+// noteForDisclosure makes the record of the received register r due for a visit, if a later member cannot open r, or if r may
+// mean that the record is shared again. For a register of an entry, the entry's parent becomes due. p is the pact's view for the
+// type of r.
 func noteForDisclosure(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 	key := r.Op.Key
 	own, last := t.Config.Keyring.Joins(p.Name)
+	// Only a site that joined before the newest member has anything to disclose.
 	if last <= own {
 		return nil
 	}
@@ -66,9 +78,9 @@ func noteForDisclosure(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 	return dueRow(key).Put(t.Tx, nil)
 }
 
-// AdvanceDisclosure publishes some of the value keys that are due, and requests another step if more may be. It waits
-// until the feed f was read to its head under the active version, because a stale local feed has values that are no
-// longer current.
+// AdvanceDisclosure publishes some of the value keys that are due, and requests another step if more may be due. It waits until
+// the feed f has been read to its head under the pact's active version, because a stale local feed has values that are no longer
+// current.
 func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	p := t.Config.Pacts[name]
 	if own, last := t.Config.Keyring.Joins(name); p == nil || last <= own || last > p.Version || len(t.SystemsOf(name)) == 0 {
@@ -78,7 +90,8 @@ func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	if err != nil {
 		return err
 	}
-	if len(scan.Sweeping) > 0 || t.Config.Draining || !f.Complete() || f.Keys.CaughtUpVersion != p.Version || !t.Config.Keyring.HasCurrentKeys(name) {
+	feedIsCurrent := f.Complete() && f.Keys.CaughtUpVersion == p.Version
+	if len(scan.Sweeping) > 0 || t.Config.Draining || !feedIsCurrent || !t.Config.Keyring.HasCurrentKeys(name) {
 		return nil
 	}
 	st, err := outbox.GetState(t.Tx, name)
@@ -86,7 +99,7 @@ func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 		return err
 	}
 	if st.Len >= maxOutboxLen {
-		return nil // the feed's echo of those ops leads to another call
+		return nil // AdvanceDisclosure is called again when the outbox's ops come back in the feed
 	}
 	due, err := wait.OfPact(name, wait.Disclosed).First(t.Tx, maxRecordsPerStep)
 	if err != nil {
@@ -112,7 +125,8 @@ func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	return nil
 }
 
-// awaitSweeps returns the scan of the active version. It starts the sweeps of a new one, and notes their end.
+// awaitSweeps returns the state of the disclosure scan for the pact's active version. If the version is new, it starts a sweep of
+// the linked records in each system. The result lists the systems whose sweeps have not ended yet in Sweeping.
 func awaitSweeps(t *txn.Txn, p *pact.Pact) (*agentv1.DisclosureScan, error) {
 	row, systems := table.DisclosureScans.At(string(p.Name)), t.SystemsOf(p.Name)
 	old, err := row.Load(t.Tx)
@@ -140,7 +154,8 @@ func awaitSweeps(t *txn.Txn, p *pact.Pact) (*agentv1.DisclosureScan, error) {
 	return listing, row.Put(t.Tx, listing)
 }
 
-// continueScan makes the next records due that were not visited under the active version.
+// continueScan scans the next part of the local feed, and makes the records in that part due. old is the stored state of the
+// scan.
 func continueScan(t *txn.Txn, p *pact.Pact, old *agentv1.DisclosureScan) error {
 	if old.Done {
 		return nil
@@ -169,8 +184,8 @@ func continueScan(t *txn.Txn, p *pact.Pact, old *agentv1.DisclosureScan) error {
 	return table.DisclosureScans.At(string(p.Name)).Put(t.Tx, scan)
 }
 
-// SharingOp returns the op that has marked key's record or entry as live, or nil if that is incomplete,
-// erased, deleted, unshared or merged into another. p is the view for its type.
+// SharingOp returns the lifecycle op that has marked key's record or entry as live. It returns nil if the record or entry is
+// incomplete, erased, deleted, unshared or merged into another record. p is the pact's view for the type of key.
 func SharingOp(t *txn.Txn, p *pact.Pact, key crdt.Key) (*crdt.Op, error) {
 	life, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
@@ -194,8 +209,8 @@ func SharingOp(t *txn.Txn, p *pact.Pact, key crdt.Key) (*crdt.Op, error) {
 	return &life.Op, err
 }
 
-// discloseRecord publishes the value keys of a record's entries, and then its own, so that no copy is
-// created before all are there. done is false if the step's budget did not suffice.
+// discloseRecord publishes the value keys of a record's entries, and then the value keys of the record itself. With that order,
+// the new member creates no copy before it can read the entries too. done is false if the step's budget did not suffice.
 func discloseRecord(t *txn.Txn, key crdt.Key) (done bool, err error) {
 	p := t.Config.View(key.Pact, key.Type)
 	if p == nil || p.Record != key.Type {
@@ -237,7 +252,8 @@ func discloseRecord(t *txn.Txn, key crdt.Key) (done bool, err error) {
 	return true, discloseValues(t, key, sharing)
 }
 
-// discloseMerge discloses the ID of the record that key's record was merged into, if any. References need it.
+// discloseMerge discloses the ID of the record that key's record was merged into, if it was merged. The new member needs that ID
+// to follow references to the merged record.
 func discloseMerge(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
 	target, _, err := t.MergeTargetOf(p, key.Record)
 	if err != nil {
@@ -257,7 +273,8 @@ func discloseMerge(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
 	return publish(t, key, disclosure)
 }
 
-// disclose returns the result of [keyring.Keyring.Disclose] for the current op of a register, which may lack its envelope.
+// disclose returns the result of [keyring.Keyring.Disclose] for op, the current op of a register. sharing is the op that has
+// shared the record. If op was loaded without its whole envelope, disclose first loads the signed op from the local feed.
 func disclose(t *txn.Txn, op, sharing *crdt.Op) ([]byte, error) {
 	if t.Config.Keyring.PredatesMember(op) && len(op.Value) < op.EnvelopeBytes() {
 		signed, err := localfeed.Signed(t.Tx, op.Key)
@@ -283,7 +300,7 @@ func discloseValues(t *txn.Txn, key crdt.Key, sharing *crdt.Op) error {
 			return err
 		}
 		if current != op.ID() {
-			continue // an op in the outbox replaces it
+			continue // an op in the outbox replaces this version
 		}
 		disclosure, err := disclose(t, op, sharing)
 		if err != nil {
@@ -294,7 +311,8 @@ func discloseValues(t *txn.Txn, key crdt.Key, sharing *crdt.Op) error {
 	return publish(t, key, disclosures)
 }
 
-// publish writes disclosures to this agent's registers in key's record, unless all members can read them there.
+// publish writes value keys to this agent's registers in key's record, one page in each register. It skips a page if its register
+// already has the page's keys and all members can open that register.
 func publish(t *txn.Txn, key crdt.Key, disclosures []byte) error {
 	for i, page := range slices.Collect(slices.Chunk(disclosures, pageBytes)) {
 		key.Field = crdt.ValueKeysField(t.Config.Site, t.Config.Agent, i)
@@ -314,6 +332,7 @@ func publish(t *txn.Txn, key crdt.Key, disclosures []byte) error {
 	return nil
 }
 
+// containsAll reports whether published has each of the value keys in disclosures.
 func containsAll(published, disclosures []byte) bool {
 	for d := range slices.Chunk(disclosures, keyring.DisclosureBytes) {
 		if !bytes.Contains(published, d) {

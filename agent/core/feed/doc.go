@@ -3,7 +3,7 @@
 // the lease that lets only one copy of an agent run, and the reseed of a hub that was restored from
 // backup ([NextReseedPart]).
 //
-// That state is in the local feed, the outbox and the agent's identity.
+// The state of that protocol is in the local feed, the outbox and the agent's identity.
 //
 // Within agent, it may import keys/..., store/..., effect, entries, erasure, event, fields, intents, links, model, pipeline,
 // plan, record, refs, reports, scan, stages, txn and waits.
@@ -17,8 +17,9 @@
 // of single values, in a [crdt.ValueKeysField] of their record. The values' own ops do not change, so
 // they keep their authors and signatures, and cause no conflict and no write.
 //
-// For each version of the pact, [AdvanceDisclosure] sweeps the systems, because many report no deletions, and then visits
-// every record. It visits a record again after [noteForDisclosure] has seen a change.
+// For each version of the pact, [AdvanceDisclosure] sweeps the systems, because many systems report no deletions, and then
+// visits every record. The sweeps keep the values of deleted records from being disclosed. AdvanceDisclosure visits a record
+// again after [noteForDisclosure] has seen a change.
 //
 // The package owns the table DisclosureScans.
 package feed

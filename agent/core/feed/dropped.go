@@ -14,10 +14,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// DropReceivedOp reports an op from a pact's feed that is not stored. It opens a hold, which blocks
-// nothing. There is one for each code and claimed site, and it describes the newest such op. An
-// acknowledged hold alerts again at the next op. reason completes the sentence "the change was
-// dropped, because ...". op need not be valid.
+// DropReceivedOp reports an op from a pact's feed that the agent does not store. op need not be valid. reason completes the
+// sentence "the change was dropped, because ...".
+//
+// The report is a hold that blocks nothing. There is one hold for each code and each site that an op names as its author, and the
+// hold describes the newest such op. If an operator has acknowledged the hold, it alerts again at the next dropped op.
 func DropReceivedOp(t *txn.Txn, name crdt.Pact, op *crdt.Op, code, reason string) error {
 	if err := reports.RecordDropped(t, name, op.Key); err != nil {
 		return err
@@ -25,7 +26,8 @@ func DropReceivedOp(t *txn.Txn, name crdt.Pact, op *crdt.Op, code, reason string
 	if inner, err := crdt.Authored(op); err == nil {
 		op = inner
 	}
-	var site crdt.Site // stays empty for invented names, which would open any number of holds
+	// site stays empty if the op names a site that never was a member. Invented names could otherwise open any number of holds.
+	var site crdt.Site
 	if p := t.Config.Pacts[name]; p != nil && p.WasMember(op.Author.Site) {
 		site = op.Author.Site
 	}

@@ -13,9 +13,12 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// holdIfUnreadable holds a received entry that fails authentication, cannot be decoded, or fits only
-// an earlier version of the pact, in each system that would receive it, and closes that hold for any
-// other version. The hold names no local record, because the entry's parent is part of its value.
+// This file has two decisions about an entry (a comment, worklog or attachment) that arrives in the feed: whether it must be held
+// as unreadable, and whether a system has to sync it.
+
+// holdIfUnreadable holds a received entry that fails authentication, cannot be decoded, or fits only an earlier version of the
+// pact. It opens the hold in each system that would receive the entry. If content is a readable version, it closes that hold
+// instead. The hold names no local record, because the entry's parent is part of the unreadable value.
 func holdIfUnreadable(t *txn.Txn, p *pact.Pact, content *crdt.Register) error {
 	key := content.Op.Key
 	isUnreadable := func(code string) bool {
@@ -49,7 +52,9 @@ func holdIfUnreadable(t *txn.Txn, p *pact.Pact, content *crdt.Register) error {
 	return nil
 }
 
-// needsSync reports whether a system must read the parent again to sync a child record.
+// needsSync reports whether a system must read the record parent again to sync one of its entries. content and life are the
+// entry's content and lifecycle registers. The result is true if the entry has no link in the system yet, if the entry is deleted
+// and its copy is not, or if the copy is outdated or gone.
 func needsSync(t *txn.Txn, system string, parent crdt.RecordID, content *crdt.Register, life *crdt.Register) (bool, error) {
 	link, linked, err := shadow.EntryLinkOf(t.Tx, system, parent, content.Op.Key.Record)
 	if err != nil || !linked {

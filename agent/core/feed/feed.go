@@ -28,6 +28,13 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file handles the changes that arrive from the hub. HandleFeedBatch stores each register of a batch in the local feed
+// (receiveRegister). processRegister then decides which work the register causes. For example, a partner's new priority for a
+// ticket queues that ticket in each system whose shadow has an older version.
+//
+// The feed also returns this agent's own ops, which are called echoes here. A follower is an additional local record that
+// receives only the status and some comments of a shared record.
+
 // HandleFeedBatch stores a batch's registers in the local feed, enqueues the affected records, and
 // advances the feed cursor.
 func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
@@ -86,8 +93,8 @@ func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 	return reports.AdvanceAttestations(t, e.Pact, &f)
 }
 
-// receiveRegister stores one register from the feed and enqueues the work that it may cause.
-// caughtUp means that the feed had been read to its head before.
+// receiveRegister stores one register from the feed and enqueues the work that the register may cause. caughtUp is true if the
+// feed had been read to its head before this batch.
 func receiveRegister(t *txn.Txn, r *crdt.Register, to *localfeed.Receiver, caughtUp bool) error {
 	key := &r.Op.Key
 	received, err := txn.ReceivedRecord(t, key)
@@ -97,7 +104,9 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, to *localfeed.Receiver, caugh
 	if key.Field.IsErasure() || received.Erased() {
 		return receiveErased(t, received, r, to)
 	}
-	var old crdt.OpID // includes pending ops, because this agent's own merge was applied when it was emitted
+	// old is the previous version of a merge register. It may be an op in the outbox, because this agent applies its own merge
+	// when it emits the op.
+	var old crdt.OpID
 	if key.Field == crdt.FieldMergedInto {
 		if old, err = txn.DesiredID(t, *key); err != nil {
 			return err
@@ -133,7 +142,8 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, to *localfeed.Receiver, caugh
 	if key.Record == crdt.LeaseRecord() && key.Type == p.Whole().Record {
 		return receiveLease(t, r)
 	}
-	if _, _, load := key.Field.LoadOf(); load { // the scheduler reads it
+	// This register says that a system is sharing its existing records. It causes no work here, because the scheduler reads it.
+	if _, _, load := key.Field.LoadOf(); load {
 		return nil
 	}
 	if err := processForLaterMembers(t, p, r, caughtUp); err != nil {
@@ -157,7 +167,8 @@ func complete(t *txn.Txn, r *crdt.Register) *crdt.Register {
 	return r
 }
 
-// putReceived calls [localfeed.Receiver.Put].
+// putReceived stores r with [localfeed.Receiver.Put], which copies the previous version to old. If r is the echo of an op in the
+// outbox, putReceived passes that op's position in the outbox. changed is true if r has replaced the version in the local feed.
 func putReceived(t *txn.Txn, to *localfeed.Receiver, received localfeed.Record, r, old *crdt.Register) (changed bool, err error) {
 	var position uint64
 	if t.IsOwnAuthor(r.Op.Author) {
@@ -169,14 +180,20 @@ func putReceived(t *txn.Txn, to *localfeed.Receiver, received localfeed.Record, 
 		if err != nil {
 			return false, err
 		}
-		if e != nil && e.Op.Key == r.Op.Key && e.Op.Stamp == r.Op.Stamp && bytes.Equal(e.Op.Batch.Signature(), r.Op.Batch.Signature()) && bytes.Equal(e.Op.Value, r.Op.Value) {
+		if e != nil && isSameSignedOp(&e.Op, &r.Op) {
 			position = e.Position
 		}
 	}
 	return to.Put(received, r, old, position)
 }
 
-// receiveErased is receiveRegister for a tombstone, its reports, and any register of an erased record.
+// isSameSignedOp reports whether two ops have the same key, stamp, signature and value.
+func isSameSignedOp(a, b *crdt.Op) bool {
+	return a.Key == b.Key && a.Stamp == b.Stamp && bytes.Equal(a.Batch.Signature(), b.Batch.Signature()) && bytes.Equal(a.Value, b.Value)
+}
+
+// receiveErased takes the place of receiveRegister for the registers that concern an erasure: the tombstone that erases a record,
+// the sites' reports about that erasure, and any register of a record that is already erased.
 func receiveErased(t *txn.Txn, received localfeed.Record, r *crdt.Register, to *localfeed.Receiver) error {
 	key, before := r.Op.Key, received.Erased()
 	if p := t.Config.Pacts[key.Pact]; key.Field.IsErasure() && (p == nil || p.CheckFeedOp(&r.Op) != "") {
@@ -198,8 +215,8 @@ func receiveErased(t *txn.Txn, received localfeed.Record, r *crdt.Register, to *
 	return erasure.Receive(t, r, !before)
 }
 
-// isAppliedEcho reports whether r is this agent's op and all systems had its version when it was emitted.
-// Any step that has changed a shadow since then has also queued the necessary work.
+// isAppliedEcho reports whether r is this agent's own op, and all systems already had its version when the op was emitted. Such
+// an echo needs no write. Any step that has changed a shadow since then has also queued the necessary work.
 func isAppliedEcho(t *txn.Txn, r *crdt.Register) (bool, error) {
 	if f := r.Op.Key.Field; r.Op.Author != t.Author() || f.Reserved() && f != crdt.FieldLifecycle {
 		return false, nil
@@ -211,8 +228,9 @@ func isAppliedEcho(t *txn.Txn, r *crdt.Register) (bool, error) {
 	return o.IsApplied(&r.Op)
 }
 
-// saveReplacedOrigin copies the origin of this agent's version old, which the local feed no longer has, to
-// the shadows that still have that version; see [plan.Registers.WithOrigin].
+// saveReplacedOrigin is called when a newer version has replaced the version old in the local feed. If this agent wrote old, it
+// copies old's origin to the shadows that still have that version, because the local feed can no longer supply the origin. See
+// [plan.Registers.WithOrigin].
 func saveReplacedOrigin(t *txn.Txn, old *crdt.Register) error {
 	key := old.Op.Key
 	if old.Origin.IsZero() || key.Field.Reserved() || !t.IsOwnAuthor(old.Op.Author) {
@@ -230,7 +248,7 @@ func saveReplacedOrigin(t *txn.Txn, old *crdt.Register) error {
 	return nil
 }
 
-// saveOrigin stores the origin of r in a shadow that has r's version, and reports whether that changed it.
+// saveOrigin stores the origin of r in the shadow sh, if the shadow has r's version. It reports whether the shadow has changed.
 func saveOrigin(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Register) bool {
 	f := sh.Fields.Get(r.Op.Key.Field)
 	if f.Version.ID != r.Op.ID() || f.Version.Origin == r.Origin {
@@ -244,15 +262,20 @@ func saveOrigin(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Register) 
 
 // arrival describes how a register came to be processed.
 type arrival struct {
-	changed   bool // it replaced the version in the local feed
-	unseen    bool // it is not a pending op of this agent either
-	undeleted bool // see isUndelete
-	applied   bool // see isAppliedEcho
-	caughtUp  bool // the feed had been read to its head before
+	// changed is true if the register has replaced the version in the local feed.
+	changed bool
+	// unseen is true if the register has changed, and is not a merge that this agent has already applied from its outbox.
+	unseen bool
+	// undeleted is true if the register marks a deleted record as live again.
+	undeleted bool
+	// applied is true if the register is an echo whose version all systems already have.
+	applied bool
+	// caughtUp is true if the feed had been read to its head before the register arrived.
+	caughtUp bool
 }
 
-// processRegister indexes a stored register and enqueues the work that it may cause. p is the view
-// for its type.
+// processRegister indexes a stored register and enqueues the work that the register may cause. p is the pact's view for the
+// register's type.
 func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 	key := r.Op.Key
 	if key.Type != p.Record {
@@ -289,7 +312,8 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 	}
 	if target, _, err := t.MergeTargetOf(p, key.Record); err != nil {
 		return err
-	} else if !target.IsZero() { // the author had not seen the merge
+	} else if !target.IsZero() {
+		// The record was merged into target, and the author of this edit had not seen the merge.
 		return links.CopyToMergeTarget(t, p, key.Record, target, false)
 	}
 	if a.changed && plan.IsFollowed(p, key.Field) {
@@ -298,8 +322,9 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 		}
 	}
 	if a.applied && !a.undeleted {
+		// The echo adds only the version's origin, and only the policy of an open conflict waits for that origin.
 		if open, err := localfeed.ConflictsOf(t.Tx, key); err != nil || len(open) == 0 {
-			return err // only the policies of conflicts wait for the origin
+			return err
 		}
 	}
 	for _, system := range t.SystemsForKey(key) {
@@ -315,7 +340,8 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 	return nil
 }
 
-// processOwnedRegister is processRegister for a register that only one site writes.
+// processOwnedRegister is the part of processRegister for a register that only one site writes. Examples are a link register, a
+// record's number in a system, and an absence register, which reports that a system no longer has the record.
 func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
 	key := r.Op.Key
 	if site, system, ok := key.Field.LinkOf(); ok {
@@ -333,7 +359,8 @@ func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
 		}
 		return links.RestoreLink(t, system, key)
 	}
-	if key.Field.IsUnshared() || links.IsAbsence(key.Field) { // a pair that has ended has no differences
+	// A record that no longer syncs has no differences, so a sweep's or a verification's finding about the record may be over.
+	if key.Field.IsUnshared() || links.IsAbsence(key.Field) {
 		for _, system := range t.SystemsForKey(key) {
 			if err := scan.RecheckRecord(t, system, key.Record); err != nil {
 				return err
@@ -357,7 +384,8 @@ func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
 	return nil // cutoffs change nothing in a system
 }
 
-// receiveUnshared offers a record whose sharing has changed to the systems that lack it, and lets the others replace a deleted copy.
+// receiveUnshared handles the register that says whether a record is still shared. It offers the record to each system that lacks
+// it. A system that is linked to the record may replace a copy that was deleted.
 func receiveUnshared(t *txn.Txn, r *crdt.Register, a arrival) error {
 	key := r.Op.Key
 	for _, system := range t.SystemsForKey(key) {
@@ -376,13 +404,14 @@ func receiveUnshared(t *txn.Txn, r *crdt.Register, a arrival) error {
 	return nil
 }
 
-// isUndelete reports whether r marks a record as live that its version old in the local feed has as deleted.
+// isUndelete reports whether r marks a record as live, while old, the previous version in the local feed, marks it as deleted.
 func isUndelete(old, r *crdt.Register) bool {
 	return r.Op.Key.Field == crdt.FieldLifecycle && !old.IsZero() && plan.IsValidDelete(old) && !plan.IsDeleted(r)
 }
 
-// receiveChild indexes a child record. Once it is complete, receiveChild enqueues its parent in
-// each system whose copy is missing or outdated.
+// receiveChild handles a register of an entry, such as a comment, and indexes the entry under its parent. Once the entry's
+// content and lifecycle have both arrived, receiveChild enqueues the parent in each system whose copy of the entry is missing or
+// outdated.
 func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 	content, err := localfeed.Register(t.Tx, r.Op.Key.Sibling(pact.FieldEntry))
 	if err != nil {
@@ -422,8 +451,10 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 		if err != nil {
 			return err
 		}
-		if sh == nil || sh.IsFollower() { // a follower's ID is no entry's parent
-			continue // the entry is written after its parent is created
+		// If the system lacks the parent, the entry is written after the parent is created. A follower's shadow has a
+		// placeholder ID, which is not the parent of any entry.
+		if sh == nil || sh.IsFollower() {
+			continue
 		}
 		if entries.IsCopyReport(key.Field) {
 			if err := pipeline.RunForEntry(t, system, sh.ID, key.Record, func(p *entries.Planner) { entries.ReceiveCopyReport(p, key) }); err != nil {
@@ -446,8 +477,11 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 	return nil
 }
 
-// enqueueIfOutdated enqueues a record in a system unless its shadow already has the version in r. A
-// changed register also retries a refused create.
+// enqueueIfOutdated enqueues a record in a system, unless the record's shadow already has the version in r. If the system has
+// refused to create the record, a changed register makes the agent try again.
+//
+// A paused link (restricted, out of scope or deleted elsewhere) is enqueued only for its lifecycle, and for a possible redaction.
+// A detached link is a link whose local record was deleted.
 func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) error {
 	key := r.Op.Key
 	sh, err := t.LoadShadow(system, key.Record)
@@ -499,7 +533,8 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 		}
 	}
 	if key.Field != crdt.FieldLifecycle && sh.State().IsPaused() {
-		if a.changed && !sh.State().IsDetached() && stages.IsWithdrawable(t.PactOf(system), key.Field) { // it may be a redaction
+		// The new text may be a redaction, which concerns even a record that no longer syncs.
+		if a.changed && !sh.State().IsDetached() && stages.IsWithdrawable(t.PactOf(system), key.Field) {
 			return waits.EnqueueKey(t, system, sh.Key)
 		}
 		return nil
@@ -514,8 +549,9 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 	return nil
 }
 
-// noticeQueued reports that a system has to apply r, if r is news. parent is zero unless r belongs
-// to an entry.
+// noticeQueued emits the notice that a system has to apply r. It does so only for a new version that arrives live, and not for a
+// version that the agent reads while it catches up or that comes from an earlier epoch. parent is zero unless r belongs to an
+// entry.
 func noticeQueued(t *txn.Txn, system string, r *crdt.Register, parent crdt.RecordID, a arrival) error {
 	if !a.changed || !a.caughtUp {
 		return nil
@@ -536,8 +572,11 @@ func noticeQueued(t *txn.Txn, system string, r *crdt.Register, parent crdt.Recor
 	return nil
 }
 
-// wakeForLifecycle reports whether the lifecycle in r requires action on a linked record: it is a delete, or it may end the record's
-// hold. If so, it ends the backoff that r makes pointless: that of a missing record, or of a blocked delete that r replaces.
+// wakeForLifecycle reports whether the lifecycle in r requires action on a linked record. That is the case if r is a delete, or
+// if the record has a hold that r may end.
+//
+// wakeForLifecycle then also ends a backoff that r makes pointless. The record may be backing off because the system did not
+// return it, or because references have blocked an earlier delete that r replaces.
 func wakeForLifecycle(t *txn.Txn, system string, key connectors.Key, r *crdt.Register) (needed bool, err error) {
 	h, held, err := waits.LoadHold(t, system, r.Op.Key.Record, "")
 	switch {

@@ -20,8 +20,9 @@ import (
 // first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
 // hub, are detected in the feed.
 
-// HandleHandshake starts a session for one pact. It detects a stale store, another copy of the
-// agent and a new epoch, and requests that the outbox be sent from its first op.
+// HandleHandshake starts a session for one pact, and requests that the outbox be sent from its first op. It detects three unusual
+// situations. If the hub has ops of this agent that the store lacks, either the store is stale, or another copy of the agent has
+// taken over. If the hub has a new epoch, the hub was restored from a backup and needs a reseed.
 func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 	if err := calibrateClock(t, e.HubMillis); err != nil {
 		return err
@@ -38,11 +39,14 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 	if err != nil {
 		return err
 	}
-	// At a pact's first handshake after a start, unknown ops mean a stale store, even if this copy holds the lease of another pact.
+	// The unknown ops come from a newer copy of the agent only if this is a reconnection. At a pact's first handshake after a
+	// start, they mean a stale store, even if this copy already holds the lease of another pact.
 	if stale && t.Self.Leased != 0 && f.HeadKnown() && known >= t.Self.Incarnation {
 		return markSuperseded(t, known)
 	}
-	if stale && f.Epoch == 0 { // the store replaces a lost one, whatever the credentials say
+	// The hub has ops of this agent, but the store has never seen the hub. So the store replaces a lost store, even if the
+	// agent's credentials suggest a first start.
+	if stale && f.Epoch == 0 {
 		if err := intents.ForgetFirstLoad(t, e.Pact); err != nil {
 			return err
 		}
@@ -106,10 +110,11 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 	return acquireLease(t, e.Pact, &f)
 }
 
-// reopenOutbox prepares the outbox for a hub with a new epoch. Pending ops are published again
-// unchanged, continuing from the sequence numbers at the end of the reseed. The exception is a gap
-// left by a refused op that this hub never saw. Nothing can fill it, so all ops after it are
-// reissued under the new incarnation.
+// reopenOutbox prepares the outbox for a hub with a new epoch. Pending ops are usually published again unchanged, continuing from
+// the sequence numbers at the end of the reseed.
+//
+// The exception is a gap in the sequence numbers, left by a refused op that this hub never saw. Nothing can fill the gap, so all
+// ops after the gap are reissued under the new incarnation.
 func reopenOutbox(t *txn.Txn, e event.Handshake) error {
 	all, err := outbox.List(t.Tx, e.Pact)
 	if err != nil {
@@ -166,8 +171,8 @@ func reopenOutbox(t *txn.Txn, e event.Handshake) error {
 	return o.ResetAcks()
 }
 
-// hubHasUnknownOps reports whether the hub has ops of this agent that the outbox never numbered. It
-// ignores incarnations up to handled.
+// hubHasUnknownOps reports whether the hub has ops of this agent that the outbox never numbered. It ignores the incarnations up
+// to handled, for which the agent has already recovered.
 func hubHasUnknownOps(t *txn.Txn, e event.Handshake, handled uint64) (bool, error) {
 	st, err := outbox.GetState(t.Tx, e.Pact)
 	if err != nil {
@@ -198,9 +203,9 @@ func markStoreStale(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, head crdt.Off
 	return t.SaveIdentity()
 }
 
-// detectForgottenOps checks a batch, before it is applied, for ops of this agent that the store
-// lacks and the handshake did not reveal. This incarnation may have emitted their counter deltas a
-// second time.
+// detectForgottenOps checks a batch, before it is applied, for ops of this agent that the store lacks and that the handshake did
+// not reveal. If it finds such an op, the store is stale. If the op is a counter delta, the counter is also reset, because this
+// incarnation may have emitted the same delta a second time.
 func detectForgottenOps(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {
 	found := false
 	for i := range e.Entries {
@@ -223,11 +228,13 @@ func detectForgottenOps(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error
 	return markStoreStale(t, e.Pact, f, max(e.Head, e.Cursor.Offset))
 }
 
-// isForgottenOp reports whether an earlier incarnation emitted r and this store has no record of
-// it. A known op stays in the outbox until it has appeared in the feed.
+// isForgottenOp reports whether an earlier incarnation of this agent emitted r, and this store has no record of r. An op that the
+// store knows is either in the outbox or covered by the local feed, because an op stays in the outbox until it has appeared in
+// the feed.
 func isForgottenOp(t *txn.Txn, name crdt.Pact, r *crdt.Register) (bool, error) {
 	key, by := r.Op.Key, r.Op.Author
-	if !t.IsOwnAuthor(by) || by.Incarnation >= t.Self.Incarnation || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {
+	fromEarlierRun := t.IsOwnAuthor(by) && by.Incarnation < t.Self.Incarnation
+	if !fromEarlierRun || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {
 		return false, nil
 	}
 	if _, waits, err := outbox.Find(t.Tx, name, r.Op.ID()); err != nil || waits {

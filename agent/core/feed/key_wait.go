@@ -14,9 +14,11 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Keys reach an agent separately from the feed, so an op may arrive before its key. Such a register
-// is stored like any other, and the feed continues. It is indexed by its key ID (localfeed.KeyWait) and
-// processed when the keyring has that key. Until then, only the work that needs its value waits.
+// Encryption keys reach an agent separately from the feed, so an op may arrive before its key. Such a register is stored like any
+// other, and the feed continues. awaitKey indexes the register by its key ID (localfeed.KeyWait), and ProcessArrivedKeys
+// processes the register when the keyring has that key. Until then, only the work that needs the register's value waits.
+//
+// A key is withheld if this site will never get it, because the site joined the pact after the key was replaced.
 
 // KeyGrace is how long a key may normally take to arrive. A longer wait is reported.
 const KeyGrace = 30 * time.Second
@@ -24,10 +26,11 @@ const KeyGrace = 30 * time.Second
 // maxKeyWaitsPerStep limits the registers that one step processes after a key has arrived.
 const maxKeyWaitsPerStep = 128
 
-// awaitKey indexes a stored register whose key is missing.
+// awaitKey adds a wait for a stored register whose key is missing. caughtUp is true if the feed had been read to its head before
+// the register arrived.
 func awaitKey(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp bool) error {
 	if t.Config.Keyring.IsWithheld(&r.Op) {
-		return nil // see updateDisclosureWait
+		return nil // the key will never come; updateDisclosureWait waits for the keys of the record's single values instead
 	}
 	key := r.Op.Key
 	stored, err := localfeed.Register(t.Tx, key)
@@ -85,8 +88,8 @@ func enqueueAfterKeyWait(t *txn.Txn, key crdt.Key) error {
 	return waits.EnqueueInOtherSystems(t, "", p, key.Record)
 }
 
-// wakeIfKeysAwaited requests a call of ProcessArrivedKeys, if any register waits. The keys may have
-// arrived while the agent was stopped or disconnected.
+// wakeIfKeysAwaited requests a call of ProcessArrivedKeys, if any register waits for its key. The keys may have arrived while the
+// agent was stopped or disconnected.
 func wakeIfKeysAwaited(t *txn.Txn, name crdt.Pact) error {
 	waits, err := localfeed.CountKeyWaits(t.Tx, name)
 	if waits.All > 0 {
@@ -95,8 +98,8 @@ func wakeIfKeysAwaited(t *txn.Txn, name crdt.Pact) error {
 	return err
 }
 
-// ProcessArrivedKeys processes the waiting registers whose keys the keyring now has. If they do not
-// fit in one step, it requests another.
+// ProcessArrivedKeys processes the waiting registers whose keys the keyring now has. If those registers do not fit in one step,
+// it requests another step.
 func ProcessArrivedKeys(t *txn.Txn) error {
 	for _, name := range lists.SortedKeys(t.Config.Pacts) {
 		f, err := localfeed.GetFeed(t.Tx, name)
@@ -104,7 +107,7 @@ func ProcessArrivedKeys(t *txn.Txn) error {
 			return err
 		}
 		if !f.HeadKnown() || f.Reseed.Active {
-			continue // processing may emit ops
+			continue // processing may emit ops, which must wait for the handshake and the reseed
 		}
 		arrived, err := listArrived(t, name)
 		if err != nil {
@@ -125,8 +128,8 @@ func ProcessArrivedKeys(t *txn.Txn) error {
 	return nil
 }
 
-// listArrived returns at most maxKeyWaitsPerStep waits for keys that the keyring has or will never get.
-// It looks up the keyring's keys, so made-up key IDs cost nothing.
+// listArrived returns at most maxKeyWaitsPerStep waits for keys that the keyring has or will never get. It starts from the key
+// IDs that the keyring knows, so waits for key IDs that a member has made up cost nothing.
 func listArrived(t *txn.Txn, name crdt.Pact) (arrived []localfeed.KeyWait, err error) {
 	waits, err := localfeed.CountKeyWaits(t.Tx, name)
 	if err != nil {
@@ -145,6 +148,7 @@ func listArrived(t *txn.Txn, name crdt.Pact) (arrived []localfeed.KeyWait, err e
 	return arrived, nil
 }
 
+// processKeyWait ends the wait w, whose key has arrived or is withheld, and processes the register if it can be opened now.
 func processKeyWait(t *txn.Txn, p *pact.Pact, w localfeed.KeyWait) error {
 	key := w.Register
 	if err := localfeed.DeleteKeyWait(t.Tx, key, w.KeyID); err != nil {
@@ -180,9 +184,12 @@ func processOpened(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error 
 	return nil
 }
 
-// AwaitsKeys reports whether the records of a pact must not be synced yet: the agent cannot seal
-// its edits, or it has just caught up with a feed that it cannot fully read. The second wait ends
-// after KeyGrace, and a member cannot cause it in an agent that has caught up.
+// AwaitsKeys reports whether the records of a pact must not be synced yet. There are two reasons. The agent may lack the current
+// key, so that it cannot seal its edits. Or the agent has just caught up with the feed, and cannot read all the registers that it
+// received meanwhile.
+//
+// The second wait ends after KeyGrace. Registers that arrive after the agent has caught up do not cause that wait, so a member
+// cannot use it to stall a running agent.
 func AwaitsKeys(t *txn.Txn, name crdt.Pact) (bool, error) {
 	if !t.Config.Keyring.HasCurrentKeys(name) {
 		return true, nil

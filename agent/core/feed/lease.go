@@ -29,11 +29,14 @@ func leaseKey(t *txn.Txn, name crdt.Pact) crdt.Key {
 	}
 }
 
-// acquireLease emits the lease of a pact once the feed has caught up, unless this copy already
-// holds it.
+// acquireLease emits the lease of a pact once the feed has caught up, unless this copy already holds the lease. It does not try
+// if this copy is superseded, or if the hub has refused the lease of this incarnation.
 func acquireLease(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	systems := t.SystemsOf(name)
-	if !f.CaughtUp || f.Reseed.Active || t.Self.Superseded != 0 || t.Self.LeaseRefused == t.Self.Incarnation || t.Config.Pacts[name] == nil || len(systems) == 0 {
+	feedIsReady := f.CaughtUp && !f.Reseed.Active
+	mayLease := t.Self.Superseded == 0 && t.Self.LeaseRefused != t.Self.Incarnation
+	pactIsInUse := t.Config.Pacts[name] != nil && len(systems) > 0
+	if !feedIsReady || !mayLease || !pactIsInUse {
 		return nil
 	}
 	if !t.Config.Keyring.HasCurrentKeys(name) {
@@ -54,7 +57,8 @@ func acquireLease(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	return t.SaveIdentity()
 }
 
-// ownsLease reports whether this copy wrote the lease r.
+// ownsLease reports whether this copy wrote the lease r, either under its current incarnation or under the incarnation in which
+// it last took a lease.
 func ownsLease(t *txn.Txn, r *crdt.Register) bool {
 	author := r.Op.Author
 	return t.IsOwnAuthor(author) && author.Incarnation == t.Self.Leased || author == t.Author()
@@ -94,7 +98,7 @@ func hasClonedOps(t *txn.Txn, e *event.FeedBatch) (bool, error) {
 	return st.Author != self || newest > st.Seq, err
 }
 
-// markSuperseded stops this copy.
+// markSuperseded stops this copy of the agent, because the copy with the given incarnation has taken over.
 func markSuperseded(t *txn.Txn, incarnation uint64) error {
 	t.Self.Superseded = max(incarnation, 1)
 	return t.SaveIdentity()
@@ -113,8 +117,9 @@ func dropRefusedLease(t *txn.Txn, e outbox.Entry, reason string) error {
 	return dropFromOutbox(t, e)
 }
 
-// An agent announces pauses in the value of its lease register. The value is null, or a map from
-// system to {since, until, notice} and the system's Notifier. It has no effect on syncing.
+// An agent tells its partners about paused systems in the value of its lease register. The value is null, or a map with an
+// element for each system that has something to announce. The element has the pause's since, until and notice, and the parts of
+// the system's Notifier. The value has no effect on syncing.
 
 // AnnouncedPause is a pause that an agent has published. By and Reason are not published.
 type AnnouncedPause struct {
@@ -170,8 +175,8 @@ func buildLeaseValue(t *txn.Txn, name crdt.Pact) (value.Value, error) {
 	return value.Map(bySystem), nil
 }
 
-// AnnouncePauses emits the lease of a system's pact again if its value has changed or a site has joined.
-// An agent that does not own the lease yet publishes the value when it acquires the lease.
+// AnnouncePauses emits the lease of a system's pact again if the lease's value has changed, or if a site has joined that cannot
+// open the old value. An agent that does not own the lease yet publishes the value when it acquires the lease.
 func AnnouncePauses(t *txn.Txn, system string) error {
 	p := t.PactOf(system)
 	if p == nil {
@@ -186,7 +191,8 @@ func AnnouncePauses(t *txn.Txn, system string) error {
 		return err
 	}
 	old, unreadable := t.Open(&r.Op)
-	if unreadable == nil && old.Equal(want) && !t.Config.Keyring.PredatesMember(&r.Op) || !t.Config.Keyring.HasCurrentKeys(p.Name) {
+	upToDate := unreadable == nil && old.Equal(want) && !t.Config.Keyring.PredatesMember(&r.Op)
+	if upToDate || !t.Config.Keyring.HasCurrentKeys(p.Name) {
 		return nil
 	}
 	return emitLease(t, p.Name, &r, want)

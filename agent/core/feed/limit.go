@@ -12,9 +12,9 @@ import (
 	"github.com/entente-sync/entente/crdt/quota"
 )
 
-// The agent limits what it stores for each other site, because the hub may not. Once it has dropped
-// an op of a site, it also drops smaller ones, so that no record is created without its larger
-// fields. That lasts until the feed is read from the start again.
+// The agent limits the bytes that it stores for each other site, so that a partner cannot fill its disk even if the hub enforces
+// no limit. Once the agent has dropped an op of a site, it also drops smaller ops of that site that would still fit. Otherwise a
+// ticket could be created without its long description. The dropping lasts until the feed is read from the start again.
 
 // receiveWithinLimit stores the registers of a batch, except those beyond their site's limit.
 func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {
@@ -63,6 +63,7 @@ func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error
 	return to.Close()
 }
 
+// memberLimit returns how many bytes the agent stores for each other site of a pact. An unknown pact has no effective limit.
 func memberLimit(t *txn.Txn, name crdt.Pact) int64 {
 	if p := t.Config.Pacts[name]; p != nil {
 		return t.Config.MemberLimit(p)
@@ -70,10 +71,16 @@ func memberLimit(t *txn.Txn, name crdt.Pact) int64 {
 	return 1 << 62
 }
 
-// fitsLimit reports whether r may be stored. site is the usage of its author's site.
+// fitsLimit reports whether r may be stored. site is the usage of the site of r's author.
+//
+// The agent's own site has no limit. An op that does not increase a site's usage always fits. Some ops are privileged, and may
+// exceed the limit by some headroom: ops of the lease record, erasures, changes of a lifecycle such as a delete, and ops that
+// replace a larger version.
 func fitsLimit(t *txn.Txn, r *crdt.Register, site *localfeed.SiteUsage, limit int64) (bool, error) {
 	key, size := r.Op.Key, quota.Size(&r.Op)
-	if site.Site == t.Config.Site || site.DroppingAt == 0 && site.Bytes+size <= limit {
+	isDropping := site.DroppingAt != 0
+	hasRoom := !isDropping && site.Bytes+size <= limit
+	if site.Site == t.Config.Site || hasRoom {
 		return true, nil
 	}
 	old, err := localfeed.Register(t.Tx, key)
@@ -83,7 +90,7 @@ func fitsLimit(t *txn.Txn, r *crdt.Register, site *localfeed.SiteUsage, limit in
 	privileged := key.Record == crdt.LeaseRecord() || key.Field.IsErasure()
 	if !old.IsZero() {
 		if r.Compare(&old) <= 0 {
-			return true, nil // it changes nothing
+			return true, nil // r is not newer than the stored version, so it changes nothing
 		}
 		privileged = privileged || key.Field == crdt.FieldLifecycle || size < quota.Size(&old.Op)
 		if old.Op.Author.Site == site.Site {
@@ -91,10 +98,12 @@ func fitsLimit(t *txn.Txn, r *crdt.Register, site *localfeed.SiteUsage, limit in
 		}
 	}
 	after := site.Bytes + size
-	return size <= 0 || site.DroppingAt == 0 && after <= limit || privileged && after <= quota.WithHeadroom(limit), nil
+	withinLimit := !isDropping && after <= limit
+	withinHeadroom := privileged && after <= quota.WithHeadroom(limit)
+	return size <= 0 || withinLimit || withinHeadroom, nil
 }
 
-// stopDropping lets the ops of all sites be stored again, and closes the holds about dropped ones.
+// stopDropping lets the ops of all sites be stored again, and closes the holds that report ops beyond the limit.
 func stopDropping(t *txn.Txn, name crdt.Pact, usage *localfeed.Usage) error {
 	for i := range usage.Sites {
 		site := &usage.Sites[i]
@@ -111,8 +120,8 @@ func stopDropping(t *txn.Txn, name crdt.Pact, usage *localfeed.Usage) error {
 	return nil
 }
 
-// RereadIfLimitRaised moves f to the start of the feed if the agent has dropped ops under a lower
-// limit than the current one.
+// RereadIfLimitRaised moves f to the start of the feed if the agent has dropped ops under a limit that has since been raised. The
+// caller stores f.
 func RereadIfLimitRaised(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	usage, err := localfeed.GetUsage(t.Tx, name)
 	for _, site := range usage.Sites {
@@ -123,7 +132,8 @@ func RereadIfLimitRaised(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	return err
 }
 
-// preloadRecords reads the rows that other agents' ops change. One after the other, that takes less time than between the rules.
+// preloadRecords loads the stored records that other agents' ops in a batch will change. Loading them all in one loop is faster
+// than loading each record when its register is processed.
 func preloadRecords(t *txn.Txn, registers []crdt.Register) (err error) {
 	for i := 0; i < len(registers) && err == nil; i++ {
 		if op := &registers[i].Op; !t.IsOwnAuthor(op.Author) {

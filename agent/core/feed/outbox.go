@@ -26,6 +26,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file handles the hub's answers to the ops that the agent has published, starting in HandleAcked. An accepted op stays in
+// the outbox until the feed covers it, which means that the feed has delivered the op or a version that replaces it. A refused op
+// is dropped from the outbox. The agent then reissues its value as a new op, or holds the edit for an operator.
+
 // calibrateClock lowers the stored clock correction when the agent's clock is less far ahead of the
 // hub's than before. Otherwise edits would be backdated forever. hubMillis is the hub's clock, or 0
 // if unknown.
@@ -75,6 +79,7 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 	return erasure.Expire(t, e.Pact, &f, e.HubMillis)
 }
 
+// handleAppliedOp marks the outbox entry e as accepted by the hub at the given offset.
 func handleAppliedOp(t *txn.Txn, o *outbox.Outbox, e *outbox.Entry, offset crdt.Offset) error {
 	if op := &e.Op; !e.Acked && !model.IsBookkeeping(op) {
 		t.AddJournalLine(op.Key.Pact, op.Key.Record, journal.Line{Kind: journal.Accepted, Field: op.Key.Field, Op: op.ID(), Stamp: op.Stamp})
@@ -85,9 +90,9 @@ func handleAppliedOp(t *txn.Txn, o *outbox.Outbox, e *outbox.Entry, offset crdt.
 	return o.Ack(e.Position, offset)
 }
 
-// trimOutbox removes the acknowledged ops that the feed has covered. Until the feed is caught up, it
-// stops at an op that is not in the local feed: the version that replaced it may still lie ahead, and losing
-// the hub would lose both.
+// trimOutbox removes the acknowledged ops that the feed has covered. Until the feed has been read to its head, it stops at an op
+// that is not in the local feed. The version that replaced the op may still lie ahead in the feed, and if the hub were lost now,
+// the agent would have neither the op nor that version.
 func trimOutbox(t *txn.Txn, f *localfeed.Feed, name crdt.Pact) error {
 	complete := f.Offset >= max(f.Head, f.MaxHead)
 	more, err := txn.TrimOutbox(t, name, f.Offset, func(e *outbox.Entry) (bool, error) {
@@ -151,8 +156,11 @@ func HandleWoken(t *txn.Txn) error {
 	return nil
 }
 
-// handleRefusedOp drops an op that the hub refused permanently. If a later op was made on it, that
-// op is rebased. Otherwise the value is reissued with a corrected stamp, or held for an operator.
+// handleRefusedOp handles an op that the hub has refused. An op that exceeds the site's quota stays in the outbox. Any other op
+// is dropped.
+//
+// If a later op in the outbox is based on the dropped op, the later op takes over the dropped op's base. Otherwise the value is
+// reissued if a new op may pass, as when only the stamp was at fault. If that is impossible, the edit is held for an operator.
 func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) error {
 	const superseded = "author.superseded"
 	key, id := e.Op.Key, e.Op.ID()
@@ -166,7 +174,7 @@ func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64)
 		return dropRefusedLease(t, e, reason)
 	}
 	if quota.IsLimit(reason) {
-		return nil // it waits in the outbox, and the uplink sends it again when the site has room
+		return nil // the op waits in the outbox, and the driver sends it again when the site has room
 	}
 	if reason != quota.CodeFreed {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeRefused, Pact: key.Pact, Record: key.Record, Field: key.Field, Code: reason})
@@ -198,8 +206,11 @@ func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64)
 			return fields.ReplaceVersion(t, key, id, onBase)
 		}
 	}
+	// keyReplaced is true if the op names a version of the pact that does not list the agent's current signing key.
 	keyReplaced := reason == pact.ReasonVersion && e.Op.PactVersion < t.Config.Keyring.ListedSince(key.Pact, e.Op.Author)
-	if reason == "stamp.future" || reason == "stamp.base" || reason == "seq.reused" || reason == superseded || keyReplaced || reason == quota.CodeFreed {
+	badStamp := reason == "stamp.future" || reason == "stamp.base"
+	badID := reason == "seq.reused" || reason == superseded
+	if badStamp || badID || keyReplaced || reason == quota.CodeFreed {
 		reissued, ok, err := restampOp(t, e, reason, hubMillis)
 		if err != nil {
 			return err
@@ -211,8 +222,8 @@ func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64)
 	return holdDroppedOp(t, &e.Op, onBase, reason, "the hub refused this change")
 }
 
-// holdDroppedOp holds the edit behind an op that will not be published, and resets the shadows to
-// the version that it was made on.
+// holdDroppedOp holds the edit behind an op that will not be published, in the system where the edit was made. It resets the
+// shadows that have the op's version to onBase, the version on which the edit was made.
 func holdDroppedOp(t *txn.Txn, op *crdt.Op, onBase shadow.Version, code, message string) error {
 	for _, system := range t.SystemsForKey(op.Key) {
 		sh, err := t.LoadShadow(system, op.Key.Record)
@@ -244,7 +255,8 @@ func holdDroppedOp(t *txn.Txn, op *crdt.Op, onBase shadow.Version, code, message
 	return fields.ReplaceVersion(t, op.Key, op.ID(), onBase)
 }
 
-// captureAgain makes a later read take a field's value for an edit once more, because time alone may end the cause of its refusal.
+// captureAgain makes a later read capture a field's value as an edit once more. It is for a refusal that time alone may end, such
+// as a stamp in the future.
 func captureAgain(t *txn.Txn, system string, sh *shadow.Record, field crdt.Field) error {
 	if sh.Fields.Has(field) {
 		sh.Fields.Edit(field).Observed = ""
@@ -253,8 +265,8 @@ func captureAgain(t *txn.Txn, system string, sh *shadow.Record, field crdt.Field
 	return waits.RetryLater(t, system, model.KeyItem(sh.Key), 0, time.Minute, "the hub has refused an edit for now")
 }
 
-// dropRefusedAttestation drops an attestation that the hub refused. If only its stamp or ID was at fault, another
-// attestation follows. Otherwise the next one waits for a change of the pact's state.
+// dropRefusedAttestation drops an attestation that the hub refused. If only its stamp or ID was at fault, another attestation
+// follows. Otherwise the next attestation waits for a change of the pact's state.
 func dropRefusedAttestation(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) error {
 	if err := dropFromOutbox(t, e); err != nil {
 		return err
@@ -278,8 +290,8 @@ func correctFastClock(t *txn.Txn, hubMillis int64) error {
 	return nil
 }
 
-// restampOp reissues a refused op with a stamp that is above its base and not later than the hub's
-// clock. It returns false if a retry is pointless.
+// restampOp reissues a refused op with a stamp that is above the op's base and not later than the hub's clock. It returns the new
+// op's version. The boolean is false if the op was not reissued, because a retry is pointless or impossible.
 func restampOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) (shadow.Version, bool, error) {
 	if err := correctFastClock(t, hubMillis); err != nil {
 		return shadow.Version{}, false, err
@@ -320,14 +332,14 @@ func baseStampBound(t *txn.Txn, e *outbox.Entry) (crdt.Stamp, error) {
 	if own, ok, err := outbox.Find(t.Tx, e.Op.Key.Pact, base.Pred); err != nil || ok {
 		return own.Op.Stamp, err
 	}
-	// The base's stamp is not stored. It is below the op's, and not above its successor's.
+	// The base's stamp is not stored. It is below the op's stamp, and not above the stamp of the version in the local feed, which
+	// has replaced the base.
 	received, err := localfeed.Register(t.Tx, e.Op.Key)
 	return min(received.Op.Stamp, e.Op.Stamp-1), err
 }
 
-// reissueOp appends a copy of a dropped op to the outbox, under the current incarnation. A sealed
-// value is bound to its op, so it is opened and sealed again. ok is false if that is impossible, as
-// when the agent has no current key.
+// reissueOp appends a copy of a dropped op to the outbox, under the current incarnation. A sealed value is bound to its op, so
+// the value is opened and sealed again. ok is false if that is impossible, as when the agent has no current key.
 func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (version shadow.Version, ok bool, err error) {
 	private, open := keyring.HasLinkKey(&old), t.Open
 	if private {

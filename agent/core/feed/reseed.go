@@ -11,9 +11,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// ReseedPart is one part of the state that an agent uploads to a hub in a new epoch, that is, a hub
-// that was restored from backup or lost its data. Together, the members have everything that the
-// hub had.
+// ReseedPart is one part of the state that an agent uploads to a hub in a new epoch, that is, a hub that was restored from a
+// backup or has lost its data. Together, the members have everything that the hub had. The driver sends the results of
+// [NextReseedPart] until the hub has acknowledged the last part.
 type ReseedPart struct {
 	Registers []crdt.Register // as received, from any author
 	// OldLineage is the lineage of the epochs in which the registers were received. Only the first
@@ -21,10 +21,11 @@ type ReseedPart struct {
 	OldLineage crdt.Lineage
 	// Next is the position after this part. event.ReseedAcked returns it.
 	Next []byte
-	// End marks the last part. It also sets After, the op that precedes the first one in the
-	// outbox, and Covered, the positions up to which older epochs were read.
-	End     bool
-	After   crdt.OpID
+	// End is true for the last part. Only the last part has After and Covered.
+	End bool
+	// After is the op that precedes the first op in the outbox.
+	After crdt.OpID
+	// Covered lists the positions up to which the agent has read older epochs.
 	Covered []crdt.Position
 }
 
@@ -56,9 +57,10 @@ func ReseedStatusOf(tx store.Tx, name crdt.Pact) (out ReseedStatus, err error) {
 	return out, err
 }
 
-// NextReseedPart returns the next part of an open reseed: at most maxRegisters registers and
-// maxBytes as measured by size, but at least one register if any is left. Registers that the hub is
-// known to have are skipped. The new epoch's feed is not read during a reseed, so the local feed is as
+// NextReseedPart returns the next part of a reseed. open is false if the pact is not being reseeded.
+//
+// A part has at most maxRegisters registers, and at most maxBytes as measured by size, but at least one register if any is left.
+// Registers that the hub is known to have are skipped. The new epoch's feed is not read during a reseed, so the local feed is as
 // it was at the handshake.
 func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, size func(*crdt.Op) int) (part ReseedPart, open bool, err error) {
 	f, err := localfeed.GetFeed(tx, name)
@@ -85,7 +87,8 @@ func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, siz
 	if err != nil || !part.End {
 		return part, true, err
 	}
-	if f.Reseed.Refused == 0 { // otherwise the hub lacks some registers
+	// If the hub has refused registers, it does not have all that the agent has read, so the agent claims no coverage.
+	if f.Reseed.Refused == 0 {
 		part.Covered = f.PastEpochs
 	}
 	part.After, err = outbox.Predecessor(tx, name)
@@ -101,7 +104,7 @@ func feedForNewEpoch(f *localfeed.Feed, e *event.Handshake) localfeed.Feed {
 	}
 	return localfeed.Feed{
 		Epoch: e.Epoch, HandledIncarnation: f.HandledIncarnation, RestartMillis: f.RestartMillis, PastEpochs: covered[max(0, len(covered)-localfeed.PastEpochsMax):],
-		RestoreHead: min(f.RestoreHead, 1), // still applies to records of older epochs
+		RestoreHead: min(f.RestoreHead, 1), // records of older epochs may still exist without a link
 		Reseed:      localfeed.Reseed{Active: f.Epoch != 0, Head: e.Head, PrevLineage: f.Lineage},
 		Keys:        localfeed.KeyCutoff{ClosedVersion: f.Keys.ClosedVersion},
 	}

@@ -11,19 +11,23 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A key that was removed from a pact can still sign ops that name an earlier version of it, and a
-// hostile hub could deliver them. A hub accepts none after the removal, and a pact runs only with a
-// hub that has the agent's version. So once the agent has read the feed to its head under a version,
-// it has all genuine ops of the keys that this version no longer lists, and drops any others. The same
-// goes for ops that an earlier version allowed and this one does not, such as those of a former writer.
+// This file drops ops that arrive too late: ops that are signed with a key that the pact has removed, and ops that only an
+// earlier version of the pact allowed, such as the edits of a former writer.
 //
-// The exception is a restored hub, to which members may still reseed such ops. An agent that did not
-// see the removal happen within one epoch may lack them. It accepts them for reseedGrace if their
-// origin is in an earlier epoch.
+// A removed key can still sign ops that name an earlier version of the pact, and a hostile hub could deliver them. An honest hub
+// accepts no such op after the removal, and a pact runs only with a hub that has the agent's version. So once the agent has read
+// the feed to its head under a version, it has all genuine ops of the keys that this version no longer lists. It drops any
+// further op of those keys. Withdrawn rights are treated in the same way.
+//
+// The exception is a restored hub, to which members may still reseed such ops. An agent that did not see the removal happen
+// within one epoch may lack these ops. It accepts them for reseedGrace if their origin is in an earlier epoch.
 
+// reseedGrace is how long after catching up in an epoch the agent accepts reseeded ops of removed keys.
 const reseedGrace = 7 * 24 * time.Hour
 
-// advanceKeyCutoff records that the feed has been read to its head. The caller stores f.
+// advanceKeyCutoff records that the feed has been read to its head under the pact's active version. If the version has changed
+// since the agent last caught up in this epoch, or if reseedGrace is over, it also closes the version to reseeded ops. The caller
+// stores f.
 func advanceKeyCutoff(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) {
 	p, c := t.Config.Pacts[name], &f.Keys
 	if p == nil {
@@ -37,8 +41,8 @@ func advanceKeyCutoff(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) {
 	c.CaughtUpVersion = p.Version
 }
 
-// dropRetired reports the new ops in a batch that rely on a removed key or a withdrawn right, and returns
-// the other entries.
+// dropRetired reports the new ops in a batch that rely on a removed key or a withdrawn right, and returns the batch's other
+// registers.
 func dropRetired(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) ([]crdt.Register, error) {
 	kept, copied := e.Entries, false
 	for i := range e.Entries {
@@ -63,8 +67,9 @@ func dropRetired(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) ([]crdt.Regi
 	return kept, nil
 }
 
-// checkLateOp returns the code and the reason of a report if r would change the local feed although such
-// ops can no longer be added. Conflict records pass, because an earlier op can lose at any later time.
+// checkLateOp decides whether to drop r because it relies on a removed key or a withdrawn right. If so, it returns the code and
+// the reason for the report. Otherwise code is "". An op that would not change the local feed is never dropped. Conflict records
+// pass too, because an earlier op can lose at any later time.
 func checkLateOp(t *txn.Txn, r *crdt.Register, f *localfeed.Feed) (code, reason string, err error) {
 	cutoff := f.Keys.ClosedVersion
 	if r.Origin.Epoch == f.Epoch || r.Origin.IsZero() {

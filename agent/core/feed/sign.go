@@ -14,6 +14,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file signs the agent's new ops, and prepares a shortcut for their echo, that is, their return in the feed. The echo of an
+// ordinary local edit causes no work. prepareEcho recognizes such a batch when it is signed, and receiveEcho later stores the
+// whole batch at once, without calling receiveRegister for each op.
+
 // SignOps signs the ops that a step has emitted. It must be the step's last action before [txn.Txn.Finish].
 func SignOps(t *txn.Txn) error {
 	if err := txn.MarkAppliedOps(t); err != nil {
@@ -37,8 +41,9 @@ func SignOps(t *txn.Txn) error {
 	return nil
 }
 
-// prepareEcho reports whether receiveRegister would only store and index each of the entries, unless something else reaches
-// their records first. It indexes them in advance.
+// prepareEcho reports whether the echo of a batch can take the shortcut. That is the case if receiveRegister would only store and
+// index each of the batch's ops, provided that nothing else reaches their records first. prepareEcho does that indexing in
+// advance.
 func prepareEcho(t *txn.Txn, entries []*outbox.Entry) (bool, error) {
 	backfill := crdt.BackfillField(t.Config.Site, t.Config.Agent)
 	if slices.ContainsFunc(entries, func(e *outbox.Entry) bool { return !e.Applied && e.Op.Key.Field != backfill && !isQuietLink(t, &e.Op) }) {
@@ -70,13 +75,14 @@ func prepareEcho(t *txn.Txn, entries []*outbox.Entry) (bool, error) {
 	return true, nil
 }
 
-// isQuietLink reports whether op, which this agent has just emitted, is a link whose echo causes no work.
-// Each change in a system without a position has one, for its shadow digest.
+// isQuietLink reports whether op, which this agent has just emitted, writes a link register and has an echo that causes no work.
+// Such ops are common: each change includes a link op for the new shadow digest, unless the system keeps a position instead.
 func isQuietLink(t *txn.Txn, op *crdt.Op) bool {
 	return op.Key.Field.IsPrivate() && (model.IsShadowDigestOp(op) || !model.IsNullLink(t.Config.Keyring, &crdt.Register{Op: *op}))
 }
 
-// receiveEcho stores the leading registers at once if they are a batch that prepareEcho has accepted, and returns their number.
+// receiveEcho stores the leading registers at once if they are a batch that prepareEcho has accepted. It returns the number of
+// registers that it has stored, which is 0 if they must take the ordinary way.
 func receiveEcho(t *txn.Txn, to *localfeed.Receiver, registers []crdt.Register) (int, error) {
 	op := &registers[0].Op
 	if op.Author != t.Author() {
@@ -84,7 +90,7 @@ func receiveEcho(t *txn.Txn, to *localfeed.Receiver, registers []crdt.Register) 
 	}
 	name := op.Key.Pact
 	if _, last := t.Config.Keyring.Joins(name); last > 1 || t.Config.Pacts[name] == nil {
-		return 0, nil // see processForLaterMembers
+		return 0, nil // if a site has joined later, each register must pass processForLaterMembers
 	}
 	if waits, err := localfeed.CountKeyWaits(t.Tx, name); err != nil || waits.All > 0 {
 		return 0, err

@@ -9,12 +9,16 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// A site that has joined later stores all registers, so its attestations agree with those of the others, but it
-// can open the earlier ones only with the value keys that package feed sends. Those come for the
-// records that are still shared, so only such a record has a wait.
+// This file handles received registers in a pact that a site has joined later. That site stores all registers, so its
+// attestations agree with the attestations of the other sites. But the keys from before it joined are withheld from it. It can
+// open an earlier register only with a value key, the key of that single value, which an earlier member discloses
+// (disclosure.go).
+//
+// Value keys come only for the records that are still shared, so only such a record waits for them.
 
-// processForLaterMembers does the work that a stored register causes if a site has joined the pact later,
-// be it this one or another. p is the view for its type.
+// processForLaterMembers does the work that a stored register causes if any site has joined the pact after its founding. A site
+// that joined earlier may have to disclose the register's value key. A site that joined later may have received value keys, or
+// may have to wait for them. p is the pact's view for the type of r.
 func processForLaterMembers(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp bool) error {
 	joined, last := t.Config.Keyring.Joins(p.Name)
 	if last <= 1 {
@@ -38,7 +42,8 @@ func processForLaterMembers(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp
 	return updateDisclosureWait(t, p, r, caughtUp)
 }
 
-// processDisclosed processes the registers of key's record that only its value keys open.
+// processDisclosed is called when value keys have arrived for key's record. It processes each register of the record whose
+// ordinary key is withheld, and that can be opened now.
 func processDisclosed(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
 	txn.ForgetValueKeys(t)
 	registers, err := localfeed.OfRecord(t.Tx, key)
@@ -63,7 +68,8 @@ func processDisclosed(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
 	return nil
 }
 
-// updateDisclosureWait begins or ends the wait of the record whose register r has arrived.
+// updateDisclosureWait is called when the register r has arrived. It makes r's record wait while the record lacks value keys, and
+// ends that wait otherwise. caughtUp is true if the feed had been read to its head before r arrived.
 func updateDisclosureWait(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp bool) error {
 	key := r.Op.Key.Sibling(crdt.FieldLifecycle)
 	waits, err := localfeed.AwaitsDisclosure(t.Tx, key)
