@@ -13,15 +13,23 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// A check is a scan that compares a system's records with the pact. There are two kinds: the periodic sweep, which also syncs the
+// records that it reads, and a verification ("entente verify"), which only looks. This file takes a check through its phases, and
+// chooses the records that it compares. The walk calls visitPage and leavePhase.
+//
+// The comparison of one record gives a verdict, and the stored form of a verdict is a finding. A record is unsettled while it has
+// yet to be compared again, and settled once it is counted under an outcome such as Equal or Differing. A sweep that cannot
+// compare all records is Uncounted: it still syncs records, but stores no result.
+
 // check is the preset of the sweep and of verifications. It compares records with the pact.
 type check struct{ *run }
 
 func (c check) isSweep() bool { return c.slot == model.SweepSlot }
 
-// Checked returns a check's records by outcome.
+// Checked returns how many records a check has counted under each outcome.
 func (s Scan) Checked() verified.Counts { return verified.DecodeCounts(s.Outcomes) }
 
-// count adds n to the records with an outcome.
+// count adds n, which may be negative, to the number of records with an outcome.
 func (c check) count(outcome verified.Outcome, n int) {
 	counts := c.Checked()
 	*counts.Of(outcome) += uint64(n)
@@ -38,6 +46,7 @@ func (c check) isReady() (bool, error) {
 	return feed.Ready(), err
 }
 
+// visitPage does the next part of the current phase.
 func (c check) visitPage() error {
 	switch p := c.CurrentPhase(); {
 	case c.Uncounted && p > Unlisted:
@@ -45,7 +54,7 @@ func (c check) visitPage() error {
 		return nil
 	case p == NotingHolds:
 		return c.noteHolds()
-	case p == Listing && c.isSweep() && c.FailingMillis != 0 && c.t.Now-c.FailingMillis >= c.intervalMillis():
+	case p == Listing && c.hasSweepListingTimedOut():
 		return c.handleListingFailure(&model.Fault{Class: connectors.ClassUnavailable, Message: "the listing did not finish"})
 	case p == Listing:
 		c.requestPage(!c.isSweep() && c.SinceMillis == 0, c.SinceMillis != 0)
@@ -53,7 +62,8 @@ func (c check) visitPage() error {
 	case p == Unlisted:
 		return c.visitUnlisted(c.selectLinked)
 	case p == Uncreated:
-		if ready, err := c.isReady(); err != nil || !ready { // only the sweep gets here unready
+		// A verification waits until the agent is ready. The sweep does not wait, and gives up its result instead.
+		if ready, err := c.isReady(); err != nil || !ready {
 			c.Uncounted, c.LastPage = true, true
 			return err
 		}
@@ -64,6 +74,14 @@ func (c check) visitPage() error {
 	return c.visitUnsettled()
 }
 
+// hasSweepListingTimedOut reports whether c is the sweep, and its listing has been failing for a whole sweep interval.
+func (c check) hasSweepListingTimedOut() bool {
+	return c.isSweep() && c.FailingMillis != 0 && c.t.Now-c.FailingMillis >= c.intervalMillis()
+}
+
+// leavePhase enters the next phase, or finishes the check. A check of a sample skips the listing, and picks its records from the
+// pact. After the last walk over the records, rounds of the phase Settling follow until no record is unsettled or the last round
+// is over.
 func (c check) leavePhase() error {
 	switch p := c.CurrentPhase(); {
 	case p == Clearing && c.isSweep():
@@ -82,8 +100,9 @@ func (c check) leavePhase() error {
 	return nil
 }
 
-// finish ends the check and stores its result.
+// finish ends the check, and usually stores its counts as the system's latest result.
 func (c check) finish() error {
+	// A check that has finished before was reopened, for a sweep's follow-up or for a repair.
 	followUp := c.FinishedMillis != 0
 	if c.end(model.ScanDone); c.isSweep() {
 		c.scheduleNext(followUp)
@@ -96,21 +115,25 @@ func (c check) finish() error {
 	if err != nil {
 		return err
 	}
-	// A part of the records must not hide the result for all, unless it shows that to be out of date.
+	// The result for some of the records must not hide an earlier result for all records. The exception is a partial check that
+	// finds a problem although the full result says that everything is in sync.
 	hides := exists && old.Full && !result.Full && (result.InSync() || !old.InSync())
-	// No edit announces that a record can be read again. And this check has removed the findings of a result that stays.
+	// A verification requests an early sweep in two cases. If records were unreadable, no edit will announce that they can be
+	// read again. If an earlier result with problems stays, this verification may have removed the findings behind that result.
 	if !c.isSweep() && (result.Unreadable > 0 || hides && !old.InSync()) {
 		if err := StartSweepBy(c.t, c.system, c.t.Now+firstFollowUp.Milliseconds()); err != nil {
 			return err
 		}
 	}
+	// A reopened check does not replace the result of another check that has finished since the reopened check first started.
 	if outdated := followUp && old.StartedMillis != c.StartedMillis && old.FinishedMillis > c.StartedMillis; hides || outdated {
 		return nil
 	}
 	return verified.PutLatest(c.t.Tx, c.system, result)
 }
 
-// handleListingFailure ends the listing early. The linked records are still read, but extra ones stay unknown.
+// handleListingFailure ends the listing early, and stores the failure as a finding of the whole system. The linked records are
+// still read, but the check cannot find the remaining records that only the system has.
 func (c check) handleListingFailure(f *model.Fault) error {
 	c.LastPage = true
 	return c.settle(verified.Subject{}, &Verdict{Differences: []verified.Difference{{
@@ -136,7 +159,11 @@ func (c check) visitListed(item connectors.Item, clockAhead time.Duration) error
 	return c.compareRead(item.Record, clockAhead)
 }
 
-// selectListed marks a listed record, and reports whether the check has yet to compare it. sh is nil if it is not linked.
+// selectListed reports whether the check has yet to compare a listed record. sh is the record's shadow, or nil if the record is
+// not linked. A linked record is marked as listed, so that the phase Unlisted skips it.
+//
+// If the check is limited by SinceMillis, a record that was last updated before that time is compared only if it is linked and
+// has changed in the pact since then.
 func (c check) selectListed(item connectors.Item, sh *shadow.Record) (bool, error) {
 	updated := model.UpdateTime(item)
 	old := c.SinceMillis != 0 && !updated.IsZero() && updated.UnixMilli() < c.SinceMillis
@@ -159,7 +186,9 @@ func (c check) selectListed(item connectors.Item, sh *shadow.Record) (bool, erro
 	return ChangedSince(c.t, c.system, sh.Shared(), c.SinceMillis)
 }
 
-// visitByRevision handles a linked record in the sweep's listing. It needs no read if the system has confirmed its shadow.
+// visitByRevision handles a linked record in the sweep's listing. If the agent already knows the listed revision, the shadow
+// stands in for the record, which saves a read. The record is read anyway if it is its turn; see rereadPeriod. A record that no
+// longer syncs is not read.
 func (c check) visitByRevision(item connectors.Item, sh *shadow.Record) error {
 	known, err := c.t.IsKnownRevision(c.system, item)
 	if err != nil {
@@ -181,7 +210,8 @@ func (c check) compareUnread(sh *shadow.Record) error {
 	if err != nil {
 		return err
 	}
-	doubted, err := HasOpenFinding(c.t, c.system, s) // the shadow may hide what a verification has found
+	// A verification may have found a difference that the shadow does not show.
+	doubted, err := HasOpenFinding(c.t, c.system, s)
 	if err != nil {
 		return err
 	}
@@ -191,7 +221,9 @@ func (c check) compareUnread(sh *shadow.Record) error {
 	return c.settle(s, &v)
 }
 
-// selectLinked selects a linked record that was not listed for a read, unless it needs no read.
+// selectLinked handles a linked record that was not listed, or that is part of a sample. It selects the record for a read if the
+// record syncs, and otherwise judges it by its shadow. It skips a record that already has a finding, except for an unsettled
+// finding of the sweep.
 func (c check) selectLinked(sh *shadow.Record) error {
 	found, exists, err := c.findings().Get(c.t.Tx, verified.Subject{Key: sh.Key})
 	switch {
@@ -205,7 +237,8 @@ func (c check) selectLinked(sh *shadow.Record) error {
 	return c.compareUnread(sh)
 }
 
-// sampleShared is visitSharedRecord, and counts the record if that has selected it.
+// sampleShared calls visitSharedRecord. If that call has compared the record or selected it for a read, the record counts toward
+// the size of the sample.
 func (c check) sampleShared(id crdt.RecordID) error {
 	selected := func() uint64 { return c.Checked().Checked() + c.Unsettled + c.Pending }
 	before := selected()
@@ -214,6 +247,8 @@ func (c check) sampleShared(id crdt.RecordID) error {
 	return err
 }
 
+// visitSharedRecord handles one record of the pact in the phase Uncreated. A record without a link is judged as missing from the
+// system. A linked record is handled only in a sample, because the earlier phases of any other check have covered it.
 func (c check) visitSharedRecord(id crdt.RecordID) error {
 	if linked, err := localfeed.HasShadow(c.t.Tx, c.system, id); err != nil || linked && c.Sample == 0 {
 		return err
@@ -233,7 +268,8 @@ func (c check) visitSharedRecord(id crdt.RecordID) error {
 	return c.compareUncreated(id)
 }
 
-// compareUncreated judges a record of the pact that has no link. The sweep queues its create if nothing has.
+// compareUncreated judges a record of the pact that has no link. If the agent has simply not created the record, the sweep queues
+// the create, and judges the record again later.
 func (c check) compareUncreated(id crdt.RecordID) error {
 	s := verified.Subject{ID: id}
 	v, err := VerifyUncreated(c.t, c.system, id)

@@ -11,13 +11,14 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// This file keeps the result of a check up to date. A record that a check has not found to be in sync is compared
-// again each time it is synced, so the warning about a difference ends when the difference does.
+// This file keeps the result of a check (a sweep or a verification) up to date. A check stores a finding for each record that is
+// not in sync. Such a finding is open, and its record is compared again each time it is synced. For example, once a refused
+// priority has been written after all, the warning about that ticket ends without another check.
 
 var checkSlots = [...]model.ScanSlot{model.SweepSlot, model.VerifySlot}
 
-// HasOpenFinding reports whether the last sweep or verification has a finding for a record that is not in sync.
-// Such a record must be synced from a read of the work queue, because only that revises the finding.
+// HasOpenFinding reports whether the last sweep or verification has found a record to be under way, unreadable or differing. The
+// caller must then sync the record from a read of the work queue, because only such a read revises the finding.
 func HasOpenFinding(t *txn.Txn, system string, s verified.Subject) (bool, error) {
 	for _, slot := range checkSlots {
 		found, _, err := verified.Findings{System: system, Slot: string(slot)}.Get(t.Tx, s)
@@ -43,7 +44,8 @@ func RecheckKey(t *txn.Txn, system string, key connectors.Key) error {
 	return waits.EnqueueKey(t, system, key)
 }
 
-// RecheckRecord is RecheckKey for a shared record. The record need not be linked, nor have been linked at the check.
+// RecheckRecord queues a shared record if it has an open finding. The finding may be stored under the record's local key, or
+// under its ID if the record was not linked at the time of the check. The record need not be linked now either.
 func RecheckRecord(t *txn.Txn, system string, id crdt.RecordID) error {
 	if verified.HasNoFindings(t.Tx) {
 		return nil
@@ -74,9 +76,11 @@ func RecheckHeld(t *txn.Txn, h *model.Hold) error {
 	return RecheckRecord(t, h.System, h.Record)
 }
 
-// ReviseUncreated judges a shared record again that a check has found to be missing, after an attempt to create it.
+// ReviseUncreated is called after an attempt to create a shared record. If a check has found the record to be missing, and the
+// record still has no link, ReviseUncreated judges it again.
 func ReviseUncreated(t *txn.Txn, system string, id crdt.RecordID) error {
-	if sh, err := t.LoadShadow(system, id); err != nil || sh != nil { // the read of its copy revises the finding
+	// If the record is linked now, the read of its new copy revises the finding.
+	if sh, err := t.LoadShadow(system, id); err != nil || sh != nil {
 		return err
 	}
 	for _, slot := range checkSlots {
@@ -87,7 +91,10 @@ func ReviseUncreated(t *txn.Txn, system string, id crdt.RecordID) error {
 	return nil
 }
 
-// reviseRead revises the findings of a local record that the work queue has just read, and those from before it was linked.
+// reviseRead revises the findings of a local record that the work queue has just read. verify compares that read with the pact.
+//
+// The record may also have a finding under its shared ID, from before it was linked. That finding is revised too. If the record
+// has both findings, the finding under the ID is no longer counted, so that the record counts once.
 func reviseRead(t *txn.Txn, system string, key connectors.Key, verify func() (Verdict, error)) error {
 	if verified.HasNoFindings(t.Tx) {
 		return nil
@@ -116,7 +123,8 @@ func reviseRead(t *txn.Txn, system string, key connectors.Key, verify func() (Ve
 	return nil
 }
 
-// revise replaces a record's open finding in the check of a slot with the result of verify, and corrects the counts.
+// revise replaces a record's open finding in the check of a slot with the result of verify, and corrects the check's counts. It
+// does nothing if the record has no open finding.
 func revise(t *txn.Txn, system string, slot model.ScanSlot, s verified.Subject, verify func() (Verdict, error)) error {
 	found, _, err := verified.Findings{System: system, Slot: string(slot)}.Get(t.Tx, s)
 	if err != nil {
@@ -130,20 +138,24 @@ func revise(t *txn.Txn, system string, slot model.ScanSlot, s verified.Subject, 
 		return err
 	}
 	c := check{loaded}
-	if c.Uncounted || c.State != model.ScanDone && c.CurrentPhase() <= Clearing { // the finding is left from an earlier check
+	// Until a check has finished the phase Clearing, the findings in its slot belong to the previous check.
+	leftOver := c.State != model.ScanDone && c.CurrentPhase() <= Clearing
+	if c.Uncounted || leftOver {
 		return nil
 	}
 	v, err := verify()
 	if err != nil {
 		return err
 	}
-	// No read follows when the hub accepts an edit.
+	// Ignore edits that are on their way to the hub. No read follows when the hub accepts an edit, so nothing would end the
+	// finding.
 	v.Differences = slices.DeleteFunc(v.Differences, func(d verified.Difference) bool { return d.Reason == verified.Sending })
 	outcome := verified.OutcomeOf(v.Differences)
 	if c.count(found.Outcome, -1); !v.Ignored {
 		c.count(outcome, 1)
 	}
-	if err := c.put(s, &v, outcome, ""); err != nil { // even if it is equal, so that a running check does not count it again
+	// The finding is stored even if the record is now equal, so that a running check does not count the record again.
+	if err := c.put(s, &v, outcome, ""); err != nil {
 		return err
 	}
 	if err := c.save(); err != nil {
@@ -152,7 +164,7 @@ func revise(t *txn.Txn, system string, slot model.ScanSlot, s verified.Subject, 
 	return c.reviseResult()
 }
 
-// reviseResult copies the counts of a finished check to the system's latest result, if that is the result of this check.
+// reviseResult copies the counts of a finished check to the system's latest result, if that result came from this check.
 func (c check) reviseResult() error {
 	result, _, err := verified.Latest(c.t.Tx, c.system)
 	if err != nil {

@@ -11,6 +11,13 @@ import (
 	"github.com/entente-sync/entente/agent/store/verified"
 )
 
+// A check (a sweep or a verification) runs while users edit records and the agent syncs them, so a difference may be gone a
+// moment later. The check therefore keeps such a record unsettled: the record has a stored finding, but no outcome yet. At the
+// end, the phase Settling compares the unsettled records again, in rounds. To settle a record is to count it under its final
+// outcome.
+//
+// This file stores the findings and runs the rounds, which start in beginRound and visitUnsettled.
+
 const (
 	// maxDifferences limits the differences that are stored for one record.
 	maxDifferences = 500
@@ -18,15 +25,18 @@ const (
 	roundDelay = 2 * time.Second
 	// earlyRoundDelay is how long after a verification's reads a poll probably lists the edits that they saw.
 	earlyRoundDelay = 5 * time.Second
-	// A check waits this long for changes that are under way. Unless it only looks, each record that settles restarts the wait.
+	// requestedPatience is how long a verification waits for changes that are under way.
 	requestedPatience = 10 * time.Second
-	repairPatience    = 45 * time.Second
-	periodicPatience  = 10 * time.Minute
+	// repairPatience replaces requestedPatience during a repair. Each record that settles restarts this wait.
+	repairPatience = 45 * time.Second
+	// periodicPatience is how long the sweep waits for changes that are under way. Each record that settles restarts this wait.
+	periodicPatience = 10 * time.Minute
 	// maxReads limits how often the sweep queues the read of one record.
 	maxReads = 3
 )
 
-// put stores the verdict of a record with the given outcome.
+// put stores the verdict of a record as a finding with the given outcome. If the verdict has more than maxDifferences
+// differences, put keeps the gravest.
 func (c check) put(s verified.Subject, v *Verdict, outcome verified.Outcome, fingerprint string) error {
 	found := verified.Finding{Outcome: outcome, Number: v.Number, Record: v.Record, Differences: v.Differences, Fingerprint: fingerprint}
 	if n := len(v.Differences); n > maxDifferences {
@@ -40,7 +50,8 @@ func (c check) put(s verified.Subject, v *Verdict, outcome verified.Outcome, fin
 	return c.findings().Put(c.t.Tx, s, found)
 }
 
-// postpone makes a record unsettled.
+// postpone stores a record's verdict as an unsettled finding, so that a later round compares the record again. It does nothing if
+// the record already has an outcome.
 func (c check) postpone(s verified.Subject, v *Verdict, fingerprint string) error {
 	found, exists, err := c.findings().Get(c.t.Tx, s)
 	if err != nil || found.Outcome != verified.Unsettled {
@@ -52,7 +63,8 @@ func (c check) postpone(s verified.Subject, v *Verdict, fingerprint string) erro
 	return c.put(s, v, verified.Unsettled, fingerprint)
 }
 
-// settle counts a record with its final verdict, unless it has one already.
+// settle counts a record under the outcome of its final verdict, unless a finding already gives the record an outcome. A finding
+// is kept if the record is not in sync. A verification also keeps a finding that has only intended differences.
 func (c check) settle(s verified.Subject, v *Verdict) error {
 	found, exists, err := c.findings().Get(c.t.Tx, s)
 	if err != nil || c.Uncounted || found.Outcome != verified.Unsettled {
@@ -78,12 +90,15 @@ func (c check) settle(s verified.Subject, v *Verdict) error {
 	if outcome > verified.Intended || len(v.Differences) > 0 && !c.isSweep() {
 		return c.put(s, v, outcome, "")
 	}
-	if exists && s.Key != "" && c.CurrentPhase() < Uncreated { // the walk may have yet to reach it
+	// The record's finding is gone, and the walk may have yet to reach the record. Mark it as listed, so that it is not counted
+	// twice.
+	if exists && s.Key != "" && c.CurrentPhase() < Uncreated {
 		return c.item(stageListed, s.Key).Put(c.t.Tx, nil)
 	}
 	return nil
 }
 
+// patience returns how long the check waits for changes that are under way.
 func (c check) patience() time.Duration {
 	switch {
 	case c.isSweep():
@@ -106,13 +121,15 @@ func (c check) beginRound() {
 	c.DueMillis, c.LastRound = c.t.Now+roundDelay.Milliseconds(), false
 }
 
-// visitUnsettled visits a page of the findings, and settles the unsettled ones or selects them for a read.
+// visitUnsettled does the next part of a round: it calls revisit for the unsettled records in a page of the findings.
 func (c check) visitUnsettled() error {
 	if len(c.Position) == 0 {
 		if started, err := c.startRound(); err != nil || !started {
 			return err
 		}
-		if c.Again { // the next sweep is urgent, and has a result of its own
+		// Another sweep was requested meanwhile. That sweep will have a result of its own, so this sweep does not keep it
+		// waiting.
+		if c.Again {
 			c.Uncounted, c.LastPage = true, true
 			return nil
 		}
@@ -139,14 +156,17 @@ func (c check) visitFindings(visit func(verified.Subject, verified.Finding) erro
 	})
 }
 
-// revisit handles one unsettled record in a round.
+// revisit handles one unsettled record in a round. While the agent is still working on the record, the record stays unsettled
+// until the last round. Otherwise a verification usually reads the record again, and the sweep continues in revisitUnread.
 func (c check) revisit(s verified.Subject, found *verified.Finding) error {
 	progress, err := Progress(c.t, c.system, s, found.Record)
 	if err != nil {
 		return err
 	}
+	// The sweep also waits for work that is paused or stalled.
+	worthWaiting := progress == verified.Waiting || progress != "" && c.isSweep()
 	switch {
-	case !c.LastRound && (progress == verified.Waiting || progress != "" && c.isSweep()):
+	case !c.LastRound && worthWaiting:
 		return nil
 	case s.Key == "":
 		return c.revisitUncreated(s)
@@ -158,7 +178,9 @@ func (c check) revisit(s verified.Subject, found *verified.Finding) error {
 	return c.revisitUnread(s, found, progress)
 }
 
-// revisitUnread handles a record of the sweep whose read has had no result, and is not awaited any longer.
+// revisitUnread handles a record that the sweep has queued for a read, when that read has not settled the record and the sweep no
+// longer waits for the read. It queues the read again, up to maxReads times in all, and then settles the record as unreadable.
+// progress is the record's result of [Progress].
 func (c check) revisitUnread(s verified.Subject, found *verified.Finding, progress verified.Reason) error {
 	last := &Verdict{Record: found.Record, Number: found.Number, Differences: found.Differences}
 	sh, err := c.shadowOf(s.Key)
@@ -169,7 +191,8 @@ func (c check) revisitUnread(s verified.Subject, found *verified.Finding, progre
 	switch {
 	case err != nil:
 		return err
-	case state.Missing && !c.LastRound: // the queue tries it again within minutes
+	// The system did not return the record, and the work queue will try the read again within minutes.
+	case state.Missing && !c.LastRound:
 		return nil
 	case sh != nil && sh.State() != shadow.Synced:
 		if *last, _, err = VerifyUnread(c.t, c.system, sh); err != nil {
@@ -185,7 +208,8 @@ func (c check) revisitUnread(s verified.Subject, found *verified.Finding, progre
 	return c.settle(s, last)
 }
 
-// revisitUncreated judges a record again that had no link. If it has one now, its local record takes its place.
+// revisitUncreated judges a shared record again that had no link at its last comparison. If the record has been linked since, the
+// check drops the finding under the shared ID, and counts or reads the local record instead.
 func (c check) revisitUncreated(s verified.Subject) error {
 	sh, err := c.t.LoadShadow(c.system, s.ID)
 	if err != nil {
@@ -197,18 +221,22 @@ func (c check) revisitUncreated(s verified.Subject) error {
 	if err := c.settle(s, &Verdict{Ignored: true}); err != nil {
 		return err
 	}
-	if c.isSweep() { // its read-back has just been synced
+	// The sweep needs no read, because the read-back of the new copy has just been synced.
+	if c.isSweep() {
 		c.count(verified.Equal, 1)
 		return nil
 	}
 	return c.want(sh.Key)
 }
 
-// reopen makes a page of the findings unsettled again. In a verification, it also queues their repair.
+// reopen visits a page of the findings, and makes the records that are not in sync unsettled again, so that the next rounds
+// compare them. In a verification, it also queues the repair of each record that needs a repair.
 func (c check) reopen() error {
 	return c.visitFindings(func(s verified.Subject, found verified.Finding) error {
 		repairs := !c.isSweep() && needsRepair(&found)
-		if found.Outcome < verified.UnderWay && !repairs || s == (verified.Subject{}) {
+		isFine := found.Outcome < verified.UnderWay && !repairs
+		isAboutSystem := s == (verified.Subject{})
+		if isFine || isAboutSystem {
 			return nil
 		}
 		if repairs {
@@ -223,11 +251,12 @@ func (c check) reopen() error {
 	})
 }
 
-// startRound starts a round, unless it must wait because a poll may still list an edit that the check has seen. A poll that
-// is far off or fails is not awaited.
+// startRound starts a round, and reports whether it did. If the check has seen a local edit that the agent has not captured, the
+// round waits for a poll that is sure to list the edit. The round does not wait if the system is polled rarely, or if that poll
+// is overdue.
 //
-// A listing may lag by minutes, but rarely does. So one early round takes place after the next poll. It settles only the
-// records that have become equal, and finds out anew how long to wait for the others.
+// A listing may lag by minutes, but rarely does. So one early round takes place after the next poll. The early round settles only
+// the records that have become equal, and works out anew how long to wait for the other records.
 func (c check) startRound() (started bool, err error) {
 	const maxIdlePoll, margin = 2 * time.Minute, 5 * time.Second
 	idle := c.t.Config.Systems[c.system].IdlePoll
@@ -240,6 +269,7 @@ func (c check) startRound() (started bool, err error) {
 			c.SettleUntilMillis = limit
 		}
 		c.LastRound = c.t.Now >= c.SettleUntilMillis
+	// This is the early round.
 	case c.FollowUpMillis != 0 && st.ListedMillis >= c.FollowUpMillis:
 		c.FollowUpMillis, c.PollAfterMillis, c.SettleUntilMillis = 0, 0, 0
 	default:

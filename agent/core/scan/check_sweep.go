@@ -15,13 +15,19 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// The sweep is the periodic check of a system. It compares all records with the pact, and syncs the changes that polls and
+// webhooks have missed. This file schedules the sweep, starting in advanceSweep, and passes it the reads of the work queue.
+//
+// A sweep that ends with records that are not in sync gets follow-ups: it is reopened later, and compares only those records
+// again. A record is unsettled while the sweep still expects to compare it.
+
 const (
-	// rereadPeriod is the number of sweeps in which each record is read once, whatever its revision.
+	// rereadPeriod is the number of sweeps within which each record is read once, even if its listed revision is known.
 	rereadPeriod = 30
-	// firstFollowUp is the time after which the records that were not equal are checked again, so that a solved problem
-	// does not show until the next sweep. Each further follow-up comes when the sweep is twice as old.
+	// firstFollowUp is the least time from the end of a sweep to a follow-up. Without follow-ups, a solved problem would show
+	// until the next sweep. Each further follow-up comes when the sweep is twice as old.
 	firstFollowUp = 15 * time.Minute
-	// maxFollowedUp is the most records for which there is a follow-up.
+	// maxFollowedUp limits follow-ups. A sweep in which more records are not in sync gets no follow-up.
 	maxFollowedUp = 500
 )
 
@@ -32,13 +38,19 @@ func advanceSweep(t *txn.Txn, system string) error {
 		return err
 	}
 	c := check{r}
+	neverRan := !c.Open() && c.DueMillis == 0
+	// The sweep is due too late if the clock has stepped back, or if the interval was shortened.
+	dueTooLate := c.DueMillis > t.Now+c.intervalMillis()
+	sweepDue := !c.Open() && c.DueMillis <= t.Now
+	// An open sweep that has visited all local records, or its follow-up, gives way when the next sweep is due.
+	nextSweepDue := c.CurrentPhase() > Unlisted && c.NextMillis != 0 && c.NextMillis <= t.Now
+	followUpDue := !c.Open() && c.FollowUpMillis != 0 && c.FollowUpMillis <= t.Now
 	switch {
-	case !c.Open() && c.DueMillis == 0, // it has never run
-		c.DueMillis > t.Now+c.intervalMillis(): // the clock stepped back, or the interval was shortened
+	case neverRan, dueTooLate:
 		c.DueMillis = t.Now + c.intervalMillis()
-	case !c.Open() && c.DueMillis <= t.Now, c.CurrentPhase() > Unlisted && c.NextMillis != 0 && c.NextMillis <= t.Now:
+	case sweepDue, nextSweepDue:
 		c.begin(&agentv1.Scan{Kind: model.Sweep, Number: c.Number, Again: c.Again})
-	case !c.Open() && c.FollowUpMillis != 0 && c.FollowUpMillis <= t.Now:
+	case followUpDue:
 		c.enter(Reopening)
 		c.State, c.NextMillis, c.DueMillis, c.FollowUpMillis = model.ScanRunning, c.DueMillis, 0, 0
 	}
@@ -72,7 +84,8 @@ func (c check) checkCountable() {
 
 func (c check) intervalMillis() int64 { return c.t.Config.SweepInterval(c.system).Milliseconds() }
 
-// scheduleNext sets the times of the next sweep and of a follow-up, at the end of either.
+// scheduleNext is called at the end of a sweep, or at the end of a follow-up if followUp is true. It sets the time of the next
+// sweep, and the time of a follow-up if some records are not in sync.
 func (c check) scheduleNext(followUp bool) {
 	c.DueMillis = cmp.Or(c.NextMillis, c.t.Now+c.intervalMillis())
 	if c.Again || c.LinkedOnly {
@@ -88,10 +101,12 @@ func (c check) scheduleNext(followUp bool) {
 	}
 }
 
-// StartSweep starts the sweep now, or after the running one, which may have passed the records that are gone.
+// StartSweep starts a sweep now. If a sweep is still visiting the local records, the new sweep follows it, because the running
+// sweep may have passed a record before that record was deleted.
 func StartSweep(t *txn.Txn, system string) error { return StartSweepBy(t, system, t.Now) }
 
-// StartSweepBy makes the next sweep start no later than atMillis. A sweep that is running is repeated.
+// StartSweepBy makes the next sweep start no later than atMillis. If a sweep is still visiting the local records, the next sweep
+// starts as soon as that sweep ends.
 func StartSweepBy(t *txn.Txn, system string, atMillis int64) error {
 	r, err := load(t, system, model.SweepSlot)
 	if err != nil {
@@ -99,7 +114,8 @@ func StartSweepBy(t *txn.Txn, system string, atMillis int64) error {
 	}
 	c := check{r}
 	switch {
-	case c.CurrentPhase() > Unlisted: // it is only counting
+	// The running sweep has visited all local records, so the next sweep may replace it.
+	case c.CurrentPhase() > Unlisted:
 		c.NextMillis = min(cmp.Or(c.NextMillis, t.Now+c.intervalMillis()), atMillis)
 	case c.Open():
 		c.Again = true
@@ -109,8 +125,8 @@ func StartSweepBy(t *txn.Txn, system string, atMillis int64) error {
 	return c.saveSweep()
 }
 
-// StartLinked replaces the sweep with one of only the linked records, which a full one follows. A system may have far more
-// unlinked ones, and a sweep may have to read all of those.
+// StartLinked replaces the current sweep with a sweep of only the linked records. A full sweep follows. The short sweep ends much
+// sooner, because a system may have far more unlinked records, and a full sweep may have to read them all.
 func StartLinked(t *txn.Txn, system string) error {
 	r, err := load(t, system, model.SweepSlot)
 	if err != nil {
@@ -131,8 +147,9 @@ func (c check) isRereadDue(key connectors.Key) bool {
 	return (uint64(crc32.ChecksumIEEE([]byte(key)))+c.Number)%rereadPeriod == 0
 }
 
-// noteHolds makes the records of a page of holds unsettled, so that they are read. The holds of entries cannot be found
-// from their record.
+// noteHolds visits a page of the system's holds, and makes their linked records unsettled, so that the sweep reads those records.
+// The sweep needs this phase because the hold of an entry, such as a refused comment, cannot be found from the entry's record.
+// Holds that are intended, or that only describe a partner's system, are skipped.
 func (c check) noteHolds() error {
 	c.LastPage = true
 	if c.Uncounted {
@@ -156,8 +173,8 @@ func (c check) noteHolds() error {
 	})
 }
 
-// expect makes a record unsettled, so that its next read is compared, unless it has an outcome. It adds reads to the
-// number of those that were queued for it.
+// expect makes a record unsettled, so that the sweep compares the record's next read. It does nothing if the record already has
+// an outcome. reads is the number of reads that the caller is queuing for the record, which count toward maxReads.
 func (c check) expect(key connectors.Key, reads uint64) error {
 	s := verified.Subject{Key: key}
 	found, exists, err := c.findings().Get(c.t.Tx, s)
@@ -165,7 +182,8 @@ func (c check) expect(key connectors.Key, reads uint64) error {
 		return err
 	}
 	if !exists {
-		if c.CurrentPhase() == Settling { // a read has just shown it to be equal
+		// In this phase, a record without a finding has been settled already: a read has just shown it to be equal.
+		if c.CurrentPhase() == Settling {
 			return nil
 		}
 		c.Unsettled++
@@ -174,7 +192,8 @@ func (c check) expect(key connectors.Key, reads uint64) error {
 	return c.findings().Put(c.t.Tx, s, found)
 }
 
-// compareSynced compares a record that the work queue has just read, if it is unsettled in the sweep.
+// compareSynced settles a record that the work queue has just read or failed to read, if the record is unsettled in the sweep.
+// verify compares that read with the pact.
 func compareSynced(t *txn.Txn, system string, key connectors.Key, verify func() (Verdict, error)) error {
 	s := verified.Subject{Key: key}
 	found, exists, err := verified.Findings{System: system, Slot: string(model.SweepSlot)}.Get(t.Tx, s)
@@ -194,7 +213,8 @@ func compareSynced(t *txn.Txn, system string, key connectors.Key, verify func() 
 	if err != nil {
 		return err
 	}
-	if verified.OutcomeOf(v.Differences) == verified.Unreadable && progress == verified.Waiting { // it is retried
+	// The work queue will retry the read, so the record stays unsettled.
+	if verified.OutcomeOf(v.Differences) == verified.Unreadable && progress == verified.Waiting {
 		found.Record, found.Number, found.Differences = v.Record, v.Number, v.Differences[:min(len(v.Differences), maxDifferences)]
 		return c.findings().Put(t.Tx, s, found)
 	}

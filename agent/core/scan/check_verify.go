@@ -19,7 +19,14 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// startVerification starts a verification, unless one is running.
+// A verification ("entente verify") is a check that reads records and compares them with the pact, without syncing them. This
+// file starts a verification, judges its reads, and repairs the differences if the operator asks for that afterward.
+//
+// To settle a record is to count it under its final outcome. To postpone a record is to compare it again in a later round.
+
+// startVerification starts a verification, unless the system already has an open verification or can only be written. In any
+// case, it first stores which limitations the operator accepts or no longer accepts. A limitation is a field that the system
+// cannot store or return.
 func startVerification(t *txn.Txn, e *event.StartScanCommand, settings *agentv1.Scan) error {
 	for _, f := range e.Accept {
 		if err := waits.AcceptLimitation(t, e.System, f, e.By); err != nil {
@@ -43,7 +50,7 @@ func startVerification(t *txn.Txn, e *event.StartScanCommand, settings *agentv1.
 	return check{r}.advanceVerification()
 }
 
-// HandleRepair starts the repair of what a verification has found.
+// HandleRepair reopens the system's last completed verification, to repair the differences that the verification has found.
 func HandleRepair(t *txn.Txn, e event.RepairCommand) error {
 	r, err := load(t, e.System, model.VerifySlot)
 	if err != nil {
@@ -59,7 +66,7 @@ func HandleRepair(t *txn.Txn, e event.RepairCommand) error {
 	return check{r}.advanceVerification()
 }
 
-// advanceVerification is advance, but waits until the agent is ready to compare.
+// advanceVerification continues a verification like [run.advance], but makes it wait while the agent is not ready to compare.
 func (c check) advanceVerification() error {
 	ready, err := c.isReady()
 	if err != nil {
@@ -87,8 +94,11 @@ func (c check) compareFailed(e *event.ReadFailed) error {
 	return c.judge(verified.Subject{Key: e.Key}, &v, nil, 0)
 }
 
-// judge settles a record of a verification, or postpones it. A read races with users and with the agent's own
-// writes, so a difference counts only if the next round finds the same state. rec is nil if no record was read.
+// judge settles a record of a verification, or postpones it. rec is nil if no record was read.
+//
+// A record that is equal, or that differs only as intended, is settled at once. Any other difference may be a race of the read
+// with a user or with the agent's own write. The difference therefore counts only if a later round finds the same state. A record
+// that is still changing in the last round counts as under way.
 func (c check) judge(s verified.Subject, v *Verdict, rec *connectors.Record, clockAhead time.Duration) error {
 	outcome := verified.OutcomeOf(v.Differences)
 	if outcome <= verified.Intended {
@@ -102,20 +112,23 @@ func (c check) judge(s verified.Subject, v *Verdict, rec *connectors.Record, clo
 	if err != nil {
 		return err
 	}
-	switch settling := c.CurrentPhase() == Settling && c.SettleUntilMillis != 0; { // which leaves out the early round
+	// SettleUntilMillis is 0 in the early round, which comes before the awaited poll and confirms no difference.
+	switch settling := c.CurrentPhase() == Settling && c.SettleUntilMillis != 0; {
 	case settling && now == before.Fingerprint && outcome != verified.UnderWay:
 		return c.settle(s, v)
 	case settling && c.LastRound:
 		markUnderWay(v.Differences)
 		return c.settle(s, v)
 	}
+	// The agent has not captured a local edit yet. Later rounds wait for a poll that lists the edit.
 	if slices.ContainsFunc(v.Differences, func(d verified.Difference) bool { return d.Reason == verified.Unsent }) {
 		c.PollAfterMillis = max(c.PollAfterMillis, c.listedBy(rec, clockAhead))
 	}
 	return c.postpone(s, v, now)
 }
 
-// markUnderWay changes the reasons that a race can cause, for a record that keeps changing.
+// markUnderWay turns missed changes (Unsent, Unwritten) into changes that are under way (Sending, Writing). It is for a record
+// whose differences may be due to a race.
 func markUnderWay(differences []verified.Difference) {
 	for i, d := range differences {
 		if d.Reason == verified.Unsent {
@@ -126,7 +139,8 @@ func markUnderWay(differences []verified.Difference) {
 	}
 }
 
-// fingerprint returns a digest of the differences of a record, and of the state of both sides that they concern.
+// fingerprint returns a digest of a record's differences, of the pact's versions of the differing fields, and of the local record
+// rec, which may be nil. Equal fingerprints in two rounds show that neither side has changed in between.
 func (c check) fingerprint(v *Verdict, rec *connectors.Record) (string, error) {
 	h := sha256.New()
 	for _, d := range v.Differences {
@@ -146,11 +160,13 @@ func (c check) fingerprint(v *Verdict, rec *connectors.Record) (string, error) {
 	return string(h.Sum(nil)[:8]), nil
 }
 
-// listedBy returns the time from which a poll lists the last change of rec, which may be nil.
+// listedBy returns the time from which a poll is sure to list the last change of rec. rec is nil if no record was read.
 func (c check) listedBy(rec *connectors.Record, clockAhead time.Duration) int64 {
-	const margin = time.Minute // for coarse times
+	// The margin allows for systems whose update times are coarse.
+	const margin = time.Minute
 	changed, caps := c.t.Now, c.t.Config.Systems[c.system].Capabilities
-	if rec == nil || rec.Deleted { // the long lags are those of searches, which list no deletions
+	// Only searches lag for long, and searches do not list deletions.
+	if rec == nil || rec.Deleted {
 		return changed + min(caps.MaxStaleness, margin).Milliseconds()
 	}
 	if !rec.Updated.IsZero() && !caps.Table {
@@ -165,8 +181,8 @@ func needsRepair(found *verified.Finding) bool {
 	return found.Outcome == verified.Differing || slices.ContainsFunc(found.Differences, isEdited)
 }
 
-// repair queues a record that needsRepair. It retries the record's refused writes, and clears the parts of its shadow
-// that hide a difference. The ordinary rules do the rest.
+// repair queues a record for which needsRepair is true. It retries the record's refused writes, and clears the parts of the
+// record's shadow that hide a difference. Ordinary syncing then does the rest.
 func (c check) repair(s verified.Subject, found *verified.Finding) error {
 	t := c.t
 	if !found.Record.IsZero() {
@@ -182,8 +198,9 @@ func (c check) repair(s verified.Subject, found *verified.Finding) error {
 		return err
 	}
 	for _, d := range found.Differences {
+		hiddenByShadow := d.Reason == verified.Drifted || d.Reason == verified.Edited
 		switch {
-		case d.Reason != verified.Drifted && d.Reason != verified.Edited || sh == nil:
+		case !hiddenByShadow || sh == nil:
 		case d.Kind == verified.KindEntry:
 			err = pipeline.RunWithEntries(t, c.system, sh.ID, func(p *entries.Planner) { entries.Distrust(p, d.Field, d.Entry) })
 		default:

@@ -7,10 +7,11 @@
 //
 // A [Scan] walks over the records of a system in the background. It is stored, and continues after a restart. Its
 // phases ([Phase]) visit the system's listing, the linked records that the listing lacked, and the pact's records
-// that have no link. It reads a record in one of two ways: through the work queue, which syncs it and retries
-// failures, or beside the queue, which changes nothing.
+// that have no link ("uncreated"). A scan reads a record in one of two ways. A read through the work queue syncs the
+// record, and is retried if it fails. A read beside the queue changes nothing.
 //
-// The walk (walk.go) and the reads (reads.go) are the same for all kinds. A preset chooses the records, and judges them:
+// The walk (walk.go) and the reads (reads.go) are the same for all kinds. Each kind has a preset, which
+// chooses the records and judges them:
 //
 //	kind      preset  visits                       reads
 //	backfill  job     listing                      through the queue; beside it in a dry run
@@ -20,13 +21,17 @@
 //	verify    check   listing, linked, uncreated   beside the queue
 //	plan      plan    listing, linked, uncreated   beside the queue, in the driver
 //
-// A job counts what syncing has done with each record. A check compares each record with the pact, and so finds what
-// the change stream missed. The periodic sweep reads only the records that have an unknown revision or a hold, and one
-// in [rereadPeriod] of the others. A verification ("entente verify") reads all of them, and reports a difference only
-// after it has seen the same state twice, with a poll in between. [HandleRepair] then hands those records to the work queue.
+// A job syncs records, and counts what syncing has done with each record. A backfill shares existing records, a resync
+// reads the linked records again, and a rebind applies a changed binding. A plan previews a binding that is not active yet.
+//
+// A check compares each record with the pact, and so finds the changes that polls and webhooks have missed. The periodic
+// sweep reads the records that have an unknown revision or a hold, and one in [rereadPeriod] of the other records.
+// A verification ("entente verify") reads all records. It reports a difference only after it has seen the same state
+// twice, with a poll in between. [HandleRepair] then hands the differing records to the work queue.
 // A record that a check has not found to be in sync is compared again whenever it is synced, which corrects the check's result.
 //
-// A system runs at most one job, one sweep, one verification and one plan at a time; see model.ScanSlot.
+// A system runs at most one job, one sweep, one verification and one plan at a time. Each of the four is stored
+// in its own slot; see model.ScanSlot.
 //
 // The package owns the tables Scans and ScanItems, and fills those of package verified.
 //

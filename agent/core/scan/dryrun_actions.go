@@ -18,22 +18,25 @@ import (
 
 // PlannedAction is one change to a record that a dry run found.
 type PlannedAction struct {
-	// Kind is journal.Shared, Edited, LeftScope or ReenteredScope for changes to the pact; Created
-	// or Writing for changes to the system; or Held.
+	// Kind is journal.Shared, Edited, LeftScope or ReenteredScope for a change to the pact. It is Created or Writing for a change
+	// to the system, and Held for a hold.
 	Kind journal.Kind
-	// Field is the field's name for users, or "" for the whole record. Register is the affected
-	// register of that field.
+	// Field is the field's name for users, or "" for the whole record.
+	// Register is the affected register of that field, such as one element of a set.
 	Field, Register crdt.Field
-	Code            string // of a hold
-	Outgoing        bool   // the action affects the other sites, not the system
+	// Code is the code of the hold, if Kind is Held.
+	Code string
+	// Outgoing is true if the action affects the other sites, and false if it affects the system.
+	Outgoing bool
 	// Value is the pact's value to emit, the local fields to write, or the text of an entry. It may
 	// be nil.
 	Value *value.Value
-	// Internal marks bookkeeping, such as link and lifecycle ops, that is not shown to users.
+	// Internal is true for bookkeeping, such as link and lifecycle ops, which is not shown to users.
 	Internal bool
 }
 
-// collectPlannedActions adds the ops, journal lines and writes of a dry run to out.
+// collectPlannedActions describes what the dry run t has done. It adds the ops and the writes to out, and also the journal lines
+// that report sharing, a change of scope or a hold.
 func collectPlannedActions(t *txn.Txn, system string, out *PreviewResult) error {
 	p := t.PactOf(system)
 	for _, op := range t.CollectedOps() {
@@ -66,6 +69,7 @@ func collectPlannedActions(t *txn.Txn, system string, out *PreviewResult) error 
 	return nil
 }
 
+// actionOfOp describes an op that a dry run has emitted. The action has no value if the op cannot be opened.
 func actionOfOp(t *txn.Txn, p *pact.Pact, op *crdt.Op) PlannedAction {
 	action := PlannedAction{Kind: journal.Edited, Field: p.FieldOf(op.Key), Register: op.Key.Field, Outgoing: true, Internal: op.Key.Field.Reserved()}
 	v, err := t.Open(op)
@@ -90,6 +94,8 @@ func EntryText(entry value.Value) string {
 	return cmp.Or(body.AsText(), name.AsText())
 }
 
+// actionsOfWrite describes the write w, whose intent is in. A create or the write of an entry is one action. An update has one
+// action for each register that it writes.
 func actionsOfWrite(t *txn.Txn, w *effect.Write, in *plan.Intent) (out []PlannedAction) {
 	if in.Kind == connectors.WriteCreate {
 		return []PlannedAction{{Kind: journal.Created, Value: new(value.Map(w.Write.Fields))}}

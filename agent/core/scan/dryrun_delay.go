@@ -17,10 +17,16 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file explains to a sweep or a verification why a change has not arrived. The change may be under way, or a hold, a pause
+// or repeated failures may stop it. If nothing explains the delay, the agent has missed the change. The file also judges shared
+// records that a system lacks altogether, in VerifyUncreated.
+
 // stalledAttempts is the number of failed attempts from which a record's work no longer counts as under way.
 const stalledAttempts = 4
 
-// VerifyUncreated judges a record of the pact that is not linked in a system.
+// VerifyUncreated judges a record of the pact that is not linked in a system. The verdict is Ignored if the system need not have
+// the record, for example because the record is deleted, merged or no longer shared. Otherwise the verdict has exactly one
+// difference, which says why the record is missing.
 func VerifyUncreated(t *txn.Txn, system string, id crdt.RecordID) (v Verdict, err error) {
 	p, ignored := t.PactOf(system), Verdict{Ignored: true}
 	life, err := t.Life(p, id)
@@ -38,7 +44,8 @@ func VerifyUncreated(t *txn.Txn, system string, id crdt.RecordID) (v Verdict, er
 		return v, err
 	}
 	switch placement, err := record.Place(t, system, id); {
-	case err != nil, placement.Interest == model.Elsewhere: // the comparison of a peer covers it
+	// The record belongs to another project of the same binding, and the check of that project covers it.
+	case err != nil, placement.Interest == model.Elsewhere:
 		return ignored, err
 	case placement.IsLeftOut() && d.Reason == verified.Unwritten:
 		d.Reason, d.Code, d.Message = verified.Excluded, lifecycle.CodeDeclined, "the rules do not accept the record"
@@ -47,7 +54,8 @@ func VerifyUncreated(t *txn.Txn, system string, id crdt.RecordID) (v Verdict, er
 		return v, err
 	}
 	if d.Reason == verified.Unwritten {
-		var facts plan.SharedFacts // an unlinked local record with its key may have a hold
+		// An unlinked local record with the same natural key may have a hold that explains why the record is not linked.
+		var facts plan.SharedFacts
 		err := links.LoadKeyMatches(t.ForkDryRun(), record.NewContext(t, system), id, &facts)
 		if err == nil && len(facts.Unlinked) > 0 {
 			d, _, err = explainByHold(t, system, t.RecordID(system, facts.Unlinked[0].Key), d)
@@ -61,6 +69,8 @@ func VerifyUncreated(t *txn.Txn, system string, id crdt.RecordID) (v Verdict, er
 	return v, err
 }
 
+// whyUncreated returns why a system lacks a shared record, judging by the binding, the encryption keys and the link register. It
+// returns verified.Unwritten if none of these gives a reason.
 func whyUncreated(t *txn.Txn, system string, id crdt.RecordID) (verified.Reason, error) {
 	if sys := t.Config.Systems[system]; !sys.Creates() {
 		return verified.OneWay, nil
@@ -81,8 +91,9 @@ func whyUncreated(t *txn.Txn, system string, id crdt.RecordID) (verified.Reason,
 	return verified.Unwritten, nil
 }
 
-// Progress returns how the work on a record stands: verified.Waiting if it is under way, Paused or Stalled if it
-// is stopped, and "" if there is none. id is zero if the record is not shared.
+// Progress returns the state of the agent's work on a record. The result is verified.Waiting if the record is queued or has an
+// open write, Paused if the system is paused, and Stalled if the work keeps failing. It is "" if there is no work, or if the
+// system does not return the record. id is zero if the record is not shared.
 func Progress(t *txn.Txn, system string, s verified.Subject, id crdt.RecordID) (verified.Reason, error) {
 	if _, paused, err := GetPause(t.Tx, system); err != nil || paused {
 		return verified.Paused, err
@@ -102,8 +113,11 @@ func Progress(t *txn.Txn, system string, s verified.Subject, id crdt.RecordID) (
 	return verified.Waiting, nil
 }
 
-// explainDelay replaces the reasons Unsent and Unwritten in v, unless the agent has simply missed those changes.
-// sync, which may be nil, syncs the record on a dry run.
+// explainDelay looks for the cause of each difference in v whose reason is Unsent or Unwritten. If the record has a hold, or its
+// work is under way, paused or stalled, that cause becomes the reason. Otherwise the agent has simply missed the change, and the
+// reason stays.
+//
+// sync, which may be nil, syncs the record on a dry run. The dry run reveals a hold that the next real sync would open.
 func explainDelay(t *txn.Txn, system string, s verified.Subject, v *Verdict, sync func(*txn.Txn) error) error {
 	isDue := func(d verified.Difference) bool { return d.Reason == verified.Unsent || d.Reason == verified.Unwritten }
 	if !slices.ContainsFunc(v.Differences, isDue) {
@@ -143,7 +157,9 @@ func explainDelay(t *txn.Txn, system string, s verified.Subject, v *Verdict, syn
 	return trial.Err()
 }
 
-// blockingHold returns the hold that stops a whole record. idle means that the agent has no work for the record.
+// blockingHold returns the hold that stops a whole record, and reports whether there is such a hold. idle is true if the agent
+// has no work for the record. An idle record without a link may also be stopped by the system's hold that asks what to do with
+// existing records.
 func blockingHold(t *txn.Txn, system string, s verified.Subject, id crdt.RecordID, idle bool) (model.Hold, bool, error) {
 	linked := s.Key != "" && !id.IsZero()
 	if id.IsZero() {
@@ -153,8 +169,10 @@ func blockingHold(t *txn.Txn, system string, s verified.Subject, id crdt.RecordI
 	if err != nil {
 		return model.Hold{}, false, err
 	}
-	for _, h := range all { // a create also waits for its required fields
-		if !h.IsAboutPartner() && (h.Field == "" || s.Key == "" && idle && !h.Quiet) {
+	for _, h := range all {
+		// The hold of one field stops a record that is yet to be created, because a create waits for its required fields.
+		stopsCreate := s.Key == "" && idle && !h.Quiet
+		if !h.IsAboutPartner() && (h.Field == "" || stopsCreate) {
 			return h, true, nil
 		}
 	}

@@ -18,20 +18,21 @@ import (
 // PreviewResult describes what syncing a record would do.
 type PreviewResult struct {
 	pipeline.Counts // counts this one record
-	// Busy means that a write of the record is in flight, so there is no result yet.
+	// Busy is true if a write of the record is in flight. The other fields are then empty.
 	Busy bool
-	// Record is the shared record that it would be linked to, or zero.
+	// Record is the shared record that the local record would be linked to, or zero.
 	Record crdt.RecordID
-	// Actions lists what would happen, and Writes the first calls that the system would get.
+	// Actions lists what would happen.
 	Actions []PlannedAction
-	Writes  []connectors.Write
-	// In counts all writes that would create the record in the system, and Out those
-	// that would create it in each other system.
+	// Writes lists the first calls that the system would get.
+	Writes []connectors.Write
+	// In counts the writes that would create the record and its entries in this system. Out counts the writes that would create
+	// them in each other system.
 	In, Out intents.WriteCount
 }
 
-// Preview returns what syncing a record would do under cfg, which may have a different binding from
-// the active one. It only reads tx. clockAhead is how far the system's clock is ahead of nowMillis.
+// Preview returns what syncing a record would do under cfg, whose binding may differ from the active binding. It only reads tx.
+// clockAhead is how far the system's clock is ahead of nowMillis.
 func Preview(tx store.Tx, cfg *model.Config, nowMillis int64, system string, rec *connectors.Record, clockAhead time.Duration) (out PreviewResult, err error) {
 	t, err := txn.NewDryRun(tx, cfg, nowMillis)
 	if err != nil {

@@ -22,14 +22,22 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file compares one local record with the pact, for a sweep or a verification. It starts in VerifyRead, VerifyFailed or
+// VerifyUnread, depending on whether the record was read. Each difference has a kind, such as a field or a missing record, and a
+// reason. For example, the reason Unsent means that the agent has missed a local change, and Unwritten that it has not applied a
+// change of the pact.
+//
+// A link is paused if its record is restricted, out of scope or deleted elsewhere. A link is detached if its local record was
+// deleted, and that deletion needs no more work.
+
 // Verdict is the result of comparing one record with the pact.
 type Verdict struct {
-	// Ignored means that the record is no subject of the comparison: it is not meant to be shared, or is gone on both sides.
+	// Ignored is true if the record is left out of the comparison, because it is not meant to be shared or is gone on both sides.
 	Ignored bool
-	// Unshared means that the system has the ignored record.
+	// Unshared is true if the record is ignored, and exists in the system.
 	Unshared    bool
 	Record      crdt.RecordID // zero if the record is not shared
-	Number      string
+	Number      string        // the number that users see, such as OPS-12
 	Differences []verified.Difference
 }
 
@@ -37,8 +45,8 @@ func (v *Verdict) add(kind verified.Kind, reason verified.Reason) {
 	v.Differences = append(v.Differences, verified.Difference{Kind: kind, Reason: reason})
 }
 
-// VerifyRead compares a read of a record with the pact. The shadow only explains a difference, and hides none. Like all
-// Verify functions it changes nothing in t, and needs a system that has a pact.
+// VerifyRead compares a read of a record with the pact. It uses the shadow only to explain a difference, so a wrong shadow cannot
+// hide a difference. Like all Verify functions, it changes nothing in t, and needs a system that has a pact.
 func VerifyRead(t *txn.Txn, system string, rec *connectors.Record, clockAhead time.Duration) (v Verdict, err error) {
 	fork, read := t.ForkDryRun(), plan.ReadInfo{ClockAhead: clockAhead}
 	rc := pipeline.NewContext(fork, system, rec, read)
@@ -69,7 +77,8 @@ func VerifyRead(t *txn.Txn, system string, rec *connectors.Record, clockAhead ti
 	return v, err
 }
 
-// VerifyFailed is VerifyRead for a read that has failed.
+// VerifyFailed judges a record whose read has failed. A record that was not found is gone from the system. Any other failure
+// makes the record unreadable, unless an operator has accepted the record's hold.
 func VerifyFailed(t *txn.Txn, system string, key connectors.Key, fault *model.Fault) (v Verdict, err error) {
 	sh, err := t.ShadowByKey(system, key)
 	if err != nil {
@@ -96,8 +105,9 @@ func VerifyFailed(t *txn.Txn, system string, key connectors.Key, fault *model.Fa
 	return v, err
 }
 
-// VerifyUnread judges a linked record from its shadow alone, which is sound if the system has confirmed the shadow's
-// revision, or the record does not sync. needsRead reports that this cannot tell. It does not see holds of entries.
+// VerifyUnread judges a linked record from its shadow alone. That is sound if the system has confirmed the shadow's revision, or
+// if the record does not sync. needsRead is true if the shadow is not enough for a verdict, or shows a difference that is not
+// intended. VerifyUnread does not see the holds of entries, such as a refused comment.
 func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, needsRead bool, err error) {
 	if sh.State().IsDetached() {
 		v, err = verifyGone(t, system, sh)
@@ -137,7 +147,8 @@ func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, need
 		return v, false, err
 	}
 	held, err := waits.HoldsOfRecord(t.Tx, system, sh.ID)
-	for _, h := range held { // a shadow lacks a local value that is not sent
+	// The shadow lacks a local value that the binding does not send, so only the value's hold shows the difference.
+	for _, h := range held {
 		if h.Outgoing && h.IsIntended() {
 			v.add(verified.KindField, verified.Kept)
 		}
@@ -145,8 +156,8 @@ func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, need
 	return v, verified.OutcomeOf(v.Differences) > verified.Intended, cmp.Or(err, fork.Err())
 }
 
-// recordOf returns the record as the last read has left it in its shadow. Its sets are left out, because a shadow has
-// only their elements.
+// recordOf rebuilds a local record from its shadow, as of the last read. Fields that are sets are left out, because a shadow has
+// only their single elements.
 func recordOf(t *txn.Txn, system string, sh *shadow.Record) *connectors.Record {
 	rec := &connectors.Record{Key: sh.Key, Number: sh.Number, Revision: sh.Revision, Fields: map[string]value.Value{}}
 	for _, f := range t.BindingOf(system).Fields() {
@@ -155,6 +166,7 @@ func recordOf(t *txn.Txn, system string, sh *shadow.Record) *connectors.Record {
 	return rec
 }
 
+// isDeleted reports whether a shared record is deleted in the pact.
 func isDeleted(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 	life, err := t.Life(t.PactOf(system), id)
 	return !life.IsZero() && plan.IsDeleted(&life), err
@@ -170,7 +182,8 @@ func verifyGone(t *txn.Txn, system string, sh *shadow.Record) (Verdict, error) {
 	d := verified.Difference{Kind: verified.KindMissingRecord, Reason: verified.Unsent}
 	if sh.State().IsPaused() {
 		d.Reason = verified.OutOfScope
-	} else if sh.State().IsDetached() { // unless it has a hold, an operator has discarded the delete
+	} else if sh.State().IsDetached() {
+		// An operator has discarded the delete, unless explainByHold finds a hold with another reason.
 		d.Reason = verified.Accepted
 	}
 	d, _, err = explainByHold(t, system, sh.ID, d)
@@ -178,8 +191,10 @@ func verifyGone(t *txn.Txn, system string, sh *shadow.Record) (Verdict, error) {
 	return v, err
 }
 
-// verifyUnlinked judges a local record that the pact lacks. undecided means that the agent is still finding out which pairs a
-// restore has lost. It then reads the record again by itself, although the record is in no queue.
+// verifyUnlinked judges a local record that has no link. The verdict is Ignored if the record is not meant to be shared.
+//
+// undecided is true while the agent is still finding out which links a restore from a backup has lost. The record's difference is
+// then under way: the agent will read the record again by itself, although the record is in no queue.
 func verifyUnlinked(t *txn.Txn, rc *plan.Context) (v Verdict, undecided bool, err error) {
 	d, held, err := explainByHold(t, rc.System, t.RecordID(rc.System, rc.Rec.Key), verified.Difference{Kind: verified.KindExtraRecord, Reason: verified.Unsent})
 	if err != nil {
@@ -194,7 +209,7 @@ func verifyUnlinked(t *txn.Txn, rc *plan.Context) (v Verdict, undecided bool, er
 	if err := pipeline.InspectUnlinked(t, *rc, func(p *stages.IdentifyInput) { meant = stages.IsMeantToBeShared(p) }); err != nil || !meant {
 		return ignored, false, err
 	}
-	// The agent may have yet to repeat an unlink that a restore has lost.
+	// The record is also ignored if it was unlinked, a restore has lost that unlink, and the agent has yet to repeat the unlink.
 	var former plan.LocalFacts
 	if err := links.LoadAdoption(t, rc, &former); err != nil {
 		return v, false, err
@@ -229,12 +244,14 @@ func verifyLinked(t *txn.Txn, rc *plan.Context) (Verdict, error) {
 		v.Differences = []verified.Difference{{Kind: verified.KindRecord, Reason: verified.Held, Code: model.CodeMatchFailed, Message: admission.Problem.Message, Outgoing: true}}
 	case admission.Verdict != plan.Admitted, rc.Rec.Final, ended && !deleted:
 		v.add(verified.KindRecord, verified.OutOfScope)
-	case deleted && sh.State().IsDetached(): // a user has restored it
+	// The record was deleted on both sides, and a user has restored the local record.
+	case deleted && sh.State().IsDetached():
 		v.add(verified.KindExtraRecord, verified.Unsent)
 	case deleted:
 		v.add(verified.KindExtraRecord, verified.Unwritten)
 	default:
-		if sh.State() != shadow.Synced { // it is back, and the other sites do not know
+		// The record can sync again, for example because it is back in scope, but the other sites have not been told yet.
+		if sh.State() != shadow.Synced {
 			v.add(verified.KindRecord, verified.Unsent)
 		}
 		err = compareContent(t, rc, &v)
@@ -242,7 +259,8 @@ func verifyLinked(t *txn.Txn, rc *plan.Context) (Verdict, error) {
 	return v, err
 }
 
-// compareFields adds the differences of the fields that a read has to v, and the fields that it lacks.
+// compareFields adds two kinds of differences to v: the mapped fields that the read lacks, and the fields whose values differ
+// from the pact.
 func compareFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	if err := addUnreadFields(t, rc, v); err != nil {
 		return err
@@ -262,7 +280,8 @@ func compareFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	return nil
 }
 
-// compareContent adds the differences of a record's fields and entries to v.
+// compareContent adds the differences of a record's fields and entries to v. An edit that the hub has not acknowledged yet is a
+// difference too, with the reason Sending.
 func compareContent(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	if err := compareFields(t, rc, v); err != nil {
 		return err
@@ -285,11 +304,12 @@ func compareContent(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	return err
 }
 
-// acceptLimitations gives the reason Accepted to the differences in fields and collections that the system cannot store or
-// return, if an operator has acknowledged that.
+// acceptLimitations handles the differences in fields and collections that the system cannot store or return. If an operator has
+// accepted that limitation, the difference gets the reason Accepted.
 func acceptLimitations(t *txn.Txn, rc *plan.Context, differences []verified.Difference) error {
 	for i, d := range differences {
-		if d.Field == "" || d.Reason != verified.Unread && d.Reason != verified.Unsupported {
+		isLimitation := d.Reason == verified.Unread || d.Reason == verified.Unsupported
+		if d.Field == "" || !isLimitation {
 			continue
 		}
 		accepted, err := waits.IsLimitationAccepted(t.Tx, rc.System, rc.Pact.FieldOf(rc.Key(d.Field)))
@@ -303,7 +323,8 @@ func acceptLimitations(t *txn.Txn, rc *plan.Context, differences []verified.Diff
 	return nil
 }
 
-// addUnreadFields adds the mapped fields that the read lacks, unless the system computes them, or neither side is known to have a value.
+// addUnreadFields adds a difference for each mapped field that the read lacks. It skips a field that the system computes. It also
+// skips a field if the system has no value to receive from the pact, and the shadow has no value either.
 func addUnreadFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	b := rc.Sys.Binding
 	for _, f := range b.Fields() {
@@ -330,7 +351,8 @@ func addUnreadFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	return nil
 }
 
-// hasOtherForm reports whether a record has a reference such as company in place of the text company_name, or the reverse.
+// hasOtherForm reports whether a record that lacks the field f has the same information in another form. A ticket may have the
+// reference company in place of the text company_name, or the reverse.
 func hasOtherForm(rc *plan.Context, f crdt.Field) bool {
 	reference := crdt.Field(strings.TrimSuffix(string(f), "_name"))
 	other := reference
@@ -342,6 +364,8 @@ func hasOtherForm(rc *plan.Context, f crdt.Field) bool {
 	return ok && field.Type.IsRef() && slices.Contains(b.Fields(), other) && model.HasAll(rc.Rec.Fields, b.Locals(other))
 }
 
+// describeField converts a field's difference, as the stages report it, to the form in which a finding stores it. A held field is
+// explained by its open hold, or else by the hold that syncing the record would open.
 func describeField(t *txn.Txn, rc *plan.Context, from *plan.Difference) (verified.Difference, error) {
 	d := verified.Difference{Kind: verified.KindField, Field: from.Field, Reason: from.Reason, Code: from.Code, Outgoing: from.Outgoing}
 	if field, ok := rc.Pact.FieldForRegister(from.Field); ok && len(field.Refs()) > 0 {
@@ -361,7 +385,8 @@ func describeField(t *txn.Txn, rc *plan.Context, from *plan.Difference) (verifie
 	return waits.ExplainHold(t.Tx, d, &h)
 }
 
-// explainByHold returns d with the reason that the hold of a record gives. If there is none, it returns d.
+// explainByHold returns d with the reason that the hold of the whole record gives. If the record has no such hold, d is unchanged
+// and held is false.
 func explainByHold(t *txn.Txn, system string, id crdt.RecordID, d verified.Difference) (_ verified.Difference, held bool, err error) {
 	h, held, err := waits.LoadHold(t, system, id, "")
 	if err != nil || !held {
@@ -382,7 +407,7 @@ func ChangedSince(t *txn.Txn, system string, id crdt.RecordID, sinceMillis int64
 	return slices.ContainsFunc(append(registers, life), func(r crdt.Register) bool { return r.Op.Stamp.Millis() >= sinceMillis }), err
 }
 
-// workItem returns the item that syncs s.
+// workItem returns the item of the work queue that syncs the record s.
 func workItem(s verified.Subject) model.Item {
 	if s.Key == "" {
 		return model.RecordItem(s.ID)

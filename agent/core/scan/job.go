@@ -20,9 +20,14 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// A job is a scan that syncs many records at once. A backfill shares a system's existing records. A resync reads the linked
+// records again, or only one record. A rebind visits all records after the binding has changed. A job starts in startJob, and the
+// scheduler continues it with AdvanceJob.
+
 // job is the preset of backfills, resyncs and rebinds. It syncs records at a lower priority than live edits.
 type job struct{ *run }
 
+// jobPhases lists the phases of each kind of job, in their order.
 var jobPhases = map[model.ScanKind][]Phase{
 	model.Backfill: {Clearing, Listing, Reading},
 	model.Resync:   {Clearing, Unlisted, Reading},
@@ -32,12 +37,13 @@ var jobPhases = map[model.ScanKind][]Phase{
 // rebindDelayMillis is how long a finished job stays visible before a pending rebind replaces it.
 const rebindDelayMillis = 5000
 
-// RunningRefusal returns the refusal for starting a job in a system that has an open one.
+// RunningRefusal returns the refusal for starting a job in a system that already has a running or paused job.
 func RunningRefusal() effect.Refusal {
 	return effect.Refusal{Code: effect.RefusedJobRunning, Message: "the system already has a running or paused job; wait for it or cancel it"}
 }
 
-// startJob starts a job, unless the system has an open one.
+// startJob starts a job. If the system already has an open job, a rebind is left pending until that job ends, and any other job
+// is refused.
 func startJob(t *txn.Txn, system string, settings *agentv1.Scan) error {
 	r, err := load(t, system, model.JobSlot)
 	switch {
@@ -73,7 +79,8 @@ func retryRefused(t *txn.Txn, system string, key connectors.Key) error {
 	return waits.ReleaseRecord(t, system, id)
 }
 
-// AdvanceJob continues the job of a system. It runs after all due live work has started.
+// AdvanceJob continues the job of a system, and starts a pending rebind after the job has ended. The scheduler calls it after all
+// due live work has started.
 func AdvanceJob(t *txn.Txn, system string) error {
 	r, err := load(t, system, model.JobSlot)
 	if err != nil {
@@ -102,12 +109,13 @@ func AdvanceJob(t *txn.Txn, system string) error {
 
 func (s Scan) isBackfill() bool { return s.Open() && s.Kind == model.Backfill && !s.DryRun }
 
-// IsBackfilling reports whether a job of a system shares old records, or is paused in that.
+// IsBackfilling reports whether a system has a running or paused backfill that is not a dry run.
 func IsBackfilling(t *txn.Txn, system string) (bool, error) {
 	s, _, err := Get(t.Tx, system, model.JobSlot)
 	return s.isBackfill(), err
 }
 
+// leavePhase enters the next of the job's phases, or ends the job. A job for a single record (Key) goes straight to Reading.
 func (j job) leavePhase() error {
 	phases := jobPhases[j.Kind]
 	p := j.CurrentPhase()
@@ -126,6 +134,7 @@ func (j job) leavePhase() error {
 	return nil
 }
 
+// visitPage does the next part of the current phase.
 func (j job) visitPage() error {
 	switch j.CurrentPhase() {
 	case Listing:
@@ -140,12 +149,13 @@ func (j job) visitPage() error {
 		j.LastPage = true
 		return nil
 	}
+	// This is the phase Reading. It lasts while the work queue still retries reads that have failed.
 	failing, err := j.firstItems(stageQueued, 1)
 	j.LastPage = len(failing) == 0
 	return err
 }
 
-// visitListed selects a record, or counts it as skipped if the listing shows that it needs no read.
+// visitListed selects a listed record for a read, or counts the record as skipped if the listing shows that it needs no read.
 func (j job) visitListed(item connectors.Item, _ time.Duration) error {
 	notBefore := time.UnixMilli(j.SinceMillis)
 	if j.Kind == model.Rebind {
@@ -168,7 +178,7 @@ func (j job) handleListingFailure(f *model.Fault) error {
 	return nil
 }
 
-// visitLinked selects a linked record, unless a rebind finds that it has been synced under the active binding.
+// visitLinked selects a linked record for a read. A rebind skips a record that has already been synced under the active binding.
 func (j job) visitLinked(sh *shadow.Record) error {
 	if j.Kind == model.Rebind && sh.Binding == j.t.BindingOf(j.system).Revision() {
 		return nil
@@ -176,7 +186,7 @@ func (j job) visitLinked(sh *shadow.Record) error {
 	return j.want(sh.Key)
 }
 
-// offer enqueues a shared record that the system lacks, because its new binding may accept it.
+// offer enqueues a shared record that the system lacks, because the system's new binding may accept the record.
 func (j job) offer(id crdt.RecordID) error {
 	if linked, err := localfeed.HasShadow(j.t.Tx, j.system, id); err != nil || linked {
 		return err
@@ -189,8 +199,9 @@ func (j job) offer(id crdt.RecordID) error {
 	return waits.EnqueueRecord(j.t, j.system, id)
 }
 
-// advanceBackfillTime makes the records that a job shares count as a backfill, except those
-// that changed since the last poll.
+// advanceBackfillTime advances the time before which a newly shared record counts as part of a backfill. The new time is the
+// start of the job, or the last poll if that was earlier. A record that has changed since the last poll thus does not count as
+// backfilled.
 func (j job) advanceBackfillTime() error {
 	if j.DryRun {
 		return nil
@@ -207,6 +218,7 @@ func (j job) advanceBackfillTime() error {
 	return intents.PutBackfillTimes(j.t, j.system, times)
 }
 
+// compareRead handles a read of a job that is a dry run. It syncs the record on a transaction that is discarded.
 func (j job) compareRead(rec *connectors.Record, clockAhead time.Duration) error {
 	return j.ingest(j.t.ForkDryRun(), rec, plan.ReadInfo{ClockAhead: clockAhead}, true)
 }
@@ -216,8 +228,8 @@ func (j job) compareFailed(*event.ReadFailed) error {
 	return nil
 }
 
-// ingest syncs a record in t, and counts the outcome. A backfill shares the record even if it is older than
-// System.BackfillBefore. jobOnly means that nothing else has asked for the read.
+// ingest syncs a record in t, and counts the outcome. A backfill shares the record even if the record is older than
+// System.BackfillBefore. jobOnly is true if only the job has asked for the read. A record that the job excludes is then skipped.
 func (j job) ingest(t *txn.Txn, rec *connectors.Record, read plan.ReadInfo, jobOnly bool) error {
 	excluded, err := j.excludes(rec)
 	if err != nil {
@@ -261,7 +273,7 @@ func (j job) excludes(rec *connectors.Record) (bool, error) {
 	return problem != nil || !passes, nil
 }
 
-// count adds the outcome of a read, and the time that it took.
+// count adds the outcome of a read to the job's counts, and the time since the previous read to the job's running time.
 func (j job) count(outcome pipeline.Counts) {
 	j.addCounts(outcome)
 	if j.State == model.ScanRunning {
@@ -277,7 +289,7 @@ func (j job) addCounts(c pipeline.Counts) {
 	}
 }
 
-// Count returns a job's records by outcome.
+// Count returns how many records a job has counted under each outcome.
 func (s Scan) Count() pipeline.Counts {
 	c := s.GetCounts()
 	return pipeline.Counts{
@@ -295,8 +307,8 @@ func (s Scan) WriteCount() intents.WriteCount {
 // TotalFinal reports whether a job has found all its records.
 func (s Scan) TotalFinal() bool { return s.CurrentPhase() == Reading || !s.Open() }
 
-// PerSecond returns a job's measured rate. It includes waits for rate limits and quotas, which recur,
-// but not pauses, outages or the agent's downtime.
+// PerSecond returns a job's measured rate, in records per second. The measured time includes waits for rate limits and quotas,
+// which recur. It does not include pauses, outages or the agent's downtime.
 func (s Scan) PerSecond() float64 {
 	measured := float64(s.Count().Done()-s.Unread) * 1000 / float64(max(s.ActiveMillis, 1))
 	if s.Rate > 0 { // the first record is read without a wait
@@ -315,7 +327,8 @@ func (s Scan) ETAMillis(nowMillis int64) (millis int64, ok bool) {
 	return max(until-nowMillis, 0) + int64(float64(s.Total-min(done, s.Total))*1000/s.PerSecond()), true
 }
 
-// restartJobClock excludes the time since RunMillis, in which the job could not run, from its rate.
+// restartJobClock is called when a system's pause ends. It excludes the time since RunMillis from the job's rate, because the job
+// could not run in that time.
 func restartJobClock(t *txn.Txn, system string) error {
 	r, err := load(t, system, model.JobSlot)
 	if err != nil || !r.Open() {

@@ -15,7 +15,7 @@ import (
 // are queued, and are synced after the pause.
 type Pause = agentv1.Pause
 
-// GetPause returns the pause of a system. If it is not paused, ok is false and p is empty.
+// GetPause returns the pause of a system. If the system is not paused, ok is false and p is empty.
 func GetPause(tx store.Tx, system string) (p *Pause, ok bool, err error) {
 	return table.Pauses.At(system).Get(tx)
 }
@@ -23,7 +23,7 @@ func GetPause(tx store.Tx, system string) (p *Pause, ok bool, err error) {
 // PutPause pauses a system, or replaces its pause.
 func PutPause(t *txn.Txn, system string, p *Pause) error { return table.Pauses.At(system).Put(t.Tx, p) }
 
-// EndPause ends the pause of a system, if it has one.
+// EndPause ends the pause of a system, if the system is paused.
 func EndPause(t *txn.Txn, system string) error {
 	if err := table.Pauses.At(system).Delete(t.Tx); err != nil {
 		return err
@@ -49,8 +49,9 @@ func RefreshPause(t *txn.Txn, system string) (bool, error) {
 	return false, EndPause(t, system)
 }
 
-// DeferIfPaused rewrites the result of a call that returns to a paused system, so that the call
-// ends and its record is read again after the pause. Other events are returned unchanged.
+// DeferIfPaused handles the result of a call that returns after its system was paused. It rewrites the event, so that the call
+// ends and the record is read again after the pause: a read or a lookup becomes a failure, and a write loses its read-back. Other
+// events are returned unchanged.
 func DeferIfPaused(t *txn.Txn, ev event.Event) (event.Event, error) {
 	unavailable := model.Fault{Class: connectors.ClassUnavailable, Message: "the system is paused"}
 	switch e := ev.(type) {

@@ -17,11 +17,16 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// bindingPlan is the preset that previews a candidate binding. The core cannot compile one, so the driver previews the
-// records of each effect.Plan, and the scan stores its report.
+// A plan shows an operator what a changed binding would do to the live records, before that binding is activated. The plan first
+// collects the keys of all local records, and thins them out if the operator has asked for a sample. It then has the driver
+// preview those records, and after them the shared records that the system lacks.
+
+// bindingPlan is the preset that previews a candidate binding. The core cannot compile a binding, so the driver previews the
+// records of each effect.Plan, and the scan stores the driver's report.
 type bindingPlan struct{ *run }
 
-// startPlan starts a plan, unless the system has an open one. It also runs in a paused system, and without the feed.
+// startPlan starts a plan, unless the system already has an open plan. A plan also runs in a paused system, and does not wait for
+// the feed.
 func startPlan(t *txn.Txn, system string, settings *agentv1.Scan) error {
 	r, err := load(t, system, model.PlanSlot)
 	if err != nil {
@@ -84,7 +89,8 @@ func (p bindingPlan) handleListingFailure(f *model.Fault) error {
 	return nil
 }
 
-// thinOut drops those of the next pending records that are not in an evenly spaced sample.
+// thinOut visits a page of the records that are selected for a read, and drops the records that are not in an evenly spaced
+// sample. With a sample of 100 out of 1,000 records, it keeps every tenth record.
 func (p bindingPlan) thinOut() error {
 	visited := 0
 	p.LastPage = true
@@ -102,7 +108,8 @@ func (p bindingPlan) thinOut() error {
 	})
 }
 
-// wantUncreated selects a shared record that has no link, and would not get one. Its ID takes the place of a local key.
+// wantUncreated selects a shared record for a preview of its create. It skips a record that is linked, or that the preview has
+// matched with a local record. In the table ScanItems, the record's ID takes the place of a local key.
 func (p bindingPlan) wantUncreated(id crdt.RecordID) error {
 	if linked, err := localfeed.HasShadow(p.t.Tx, p.system, id); err != nil || linked {
 		return err
@@ -114,6 +121,8 @@ func (p bindingPlan) wantUncreated(id crdt.RecordID) error {
 	return p.item(stagePending, connectors.Key(id[:])).Put(p.t.Tx, nil)
 }
 
+// inspect asks the driver to preview some records. In the phase Reading, keys are local keys. In the phase Uncreated, they are
+// the IDs of shared records. In the phase Settling, there are no keys, and the driver completes the report.
 func (p bindingPlan) inspect(keys []connectors.Key) {
 	e := effect.Plan{System: p.system, Scan: p.id(), Last: p.CurrentPhase() == Settling}
 	if p.CurrentPhase() == Reading {
@@ -127,7 +136,8 @@ func (p bindingPlan) inspect(keys []connectors.Key) {
 	p.t.AddEffect(e)
 }
 
-// HandlePlanned stores the report of a plan that covers some more records.
+// HandlePlanned handles the driver's answer to an effect.Plan. It stores the report so far, removes the previewed records from
+// the pending records, and continues the plan.
 func HandlePlanned(t *txn.Txn, e event.Planned) error {
 	r, err := loadCaller(t, e.System, e.Scan)
 	if err != nil || r == nil {

@@ -15,12 +15,17 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// The stages of the rows in the table ScanItems.
+// This file reads the records that a scan has selected with want. startReads starts the reads, in one of two ways. Jobs and the
+// sweep hand their records to the work queue, which syncs them; the results come back through Ingest and HandleReadFailed.
+// Verifications, plans and dry runs read beside the queue, and change nothing; the results come back through HandleInspected, or
+// through HandlePlanned for a plan.
+
+// A row in the table ScanItems names a record, and has one of these stages.
 const (
 	stagePending = "p" // the record is yet to be read
-	stageQueued  = "q" // the work queue reads it
-	stageListed  = "l" // the phase Unlisted passes over it
-	stageMatched = "m" // the phase Uncreated of a plan passes over it
+	stageQueued  = "q" // the scan waits for the work queue to read the record
+	stageListed  = "l" // the record was visited already, so the phase Unlisted skips it
+	stageMatched = "m" // a plan would link the shared record, so the phase Uncreated skips it
 )
 
 func (r *run) item(stage string, key connectors.Key) table.Row[*agentv1.ScanItem] {
@@ -39,7 +44,7 @@ func (r *run) firstItems(stage string, n int) (keys []connectors.Key, err error)
 	return keys, err
 }
 
-// want selects a record for a read, unless one is pending or queued.
+// want selects a record for a read, unless the record is already pending or queued.
 func (r *run) want(key connectors.Key) error {
 	for _, stage := range []string{stagePending, stageQueued} {
 		if exists, err := r.item(stage, key).Exists(r.t.Tx); err != nil || exists {
@@ -50,7 +55,7 @@ func (r *run) want(key connectors.Key) error {
 	return r.item(stagePending, key).Put(r.t.Tx, nil)
 }
 
-// dropPending removes a record from the pending ones, if it is among them.
+// dropPending removes a record from the pending records, if it is pending.
 func (r *run) dropPending(key connectors.Key) error {
 	pending, err := r.item(stagePending, key).Remove(r.t.Tx)
 	if pending {
@@ -79,7 +84,8 @@ func (r *run) startReads() error {
 	if n <= 0 {
 		return nil
 	}
-	if r.Rate > 0 && (r.slot != model.PlanSlot || r.CurrentPhase() == Reading) { // its uncreated records take no read
+	// The rate limits reads. A plan needs no read to preview the records that the system lacks.
+	if r.Rate > 0 && (r.slot != model.PlanSlot || r.CurrentPhase() == Reading) {
 		if r.awaitsRate(r.t.Now) {
 			r.wakeAt(r.ReadMillis)
 			return nil
@@ -87,14 +93,16 @@ func (r *run) startReads() error {
 		n, r.ReadMillis = 1, r.t.Now+int64(999/r.Rate)+1 // round up to stay within the rate
 		r.wakeAt(r.ReadMillis)
 	}
-	if r.Pending == r.Total-r.Unread { // the first read; exclude any wait for the feed from the rate
+	// This is the first read. Start the clock now, so that a wait for the feed does not lower the measured rate.
+	if r.Pending == r.Total-r.Unread {
 		r.RunMillis = r.t.Now
 	}
 	keys, err := r.firstItems(stagePending, n)
 	if err != nil {
 		return err
 	}
-	if len(keys) == 0 { // an erasure has removed the others
+	// The count is too high if an erasure has removed the rows of pending records.
+	if len(keys) == 0 {
 		r.Pending = 0
 		return nil
 	}
@@ -111,7 +119,8 @@ func (r *run) startReads() error {
 	return r.enqueue(keys)
 }
 
-// room returns how many reads the scan may start, given the cost of the system's calls in flight.
+// room returns how many reads the scan may start now, which may be zero or less. inFlight is the cost of the system's calls in
+// flight.
 func (r *run) room(inFlight int) int {
 	config, batch := r.t.Config, max(r.t.Config.Systems[r.system].Capabilities.ReadBatch, 1)
 	switch {
@@ -119,17 +128,22 @@ func (r *run) room(inFlight int) int {
 		return 0
 	case r.isReadOnly():
 		return min(batch*model.InspectedBatches, model.MaxBatch)
-	case r.Failures > 0: // build no backlog in a system that is down
+	// The system may be down, so queue only one read at a time.
+	case r.Failures > 0:
 		return 1 - int(r.Reading)
-	case r.slot == model.JobSlot: // an edit waits only for the job's reads in flight
+	// A job takes at most half of the system's concurrent reads, and queues no more than can start. A live edit thus waits only
+	// for the job's reads in flight.
+	case r.slot == model.JobSlot:
 		return min(max(config.Window(r.system, model.CallRead)/2, 1)-int(r.Reading), config.Capacity(r.system)-inFlight)
+	// The sweep reads one batch at a time.
 	case r.Reading > 0:
 		return 0
 	}
 	return min(batch, model.MaxBatch)
 }
 
-// enqueue hands pending records to the work queue.
+// enqueue hands pending records to the work queue. A record that is backing off after a failed read does not count in Reading, so
+// it does not keep the scan from reading other records.
 func (r *run) enqueue(keys []connectors.Key) error {
 	for _, key := range keys {
 		if err := r.dropPending(key); err != nil {
@@ -156,27 +170,33 @@ func (r *run) enqueue(keys []connectors.Key) error {
 	return nil
 }
 
-// enqueueRead makes sure that the work queue reads a record, and reports whether it first waits after a failure.
+// enqueueRead makes sure that the work queue reads a record. backsOff is true if an earlier attempt has failed, so that the read
+// may have to wait for its retry.
 func (r *run) enqueueRead(key connectors.Key) (backsOff bool, err error) {
 	it, cause := model.KeyItem(key), model.CauseJob
 	if r.slot == model.SweepSlot {
 		cause = model.CauseSweep
 	}
 	state, _, err := waits.LoadWork(r.t, r.system, it)
-	if err == nil && (!state.Issued || state.Revision != "" || state.Cause == model.CauseJob && cause != model.CauseJob) {
+	// A read in flight serves the scan too, with two exceptions. A read that is needed only to see one revision does not,
+	// and a read for a job does not serve the sweep.
+	onlyForJob := state.Cause == model.CauseJob && cause != model.CauseJob
+	needsOwnRead := !state.Issued || state.Revision != "" || onlyForJob
+	if err == nil && needsOwnRead {
 		err = waits.EnqueueItem(r.t, r.system, it, r.t.Now, false, cause)
 	}
 	return state.Attempts > 0, err
 }
 
-// requeueDropped queues the scan's first queued record again, in case the queue has dropped it without a read, as it
-// does after an unlink.
+// requeueDropped queues the scan's first queued record again. The work queue may have dropped the record without a read, as it
+// does after an unlink, and the scan would then wait forever.
 func (r *run) requeueDropped() error {
 	keys, err := r.firstItems(stageQueued, 1)
 	if err != nil {
 		return err
 	}
-	if len(keys) == 0 { // an erasure has removed the others
+	// The count is too high if an erasure has removed the rows of queued records.
+	if len(keys) == 0 {
 		r.Reading = 0
 		return nil
 	}
@@ -184,7 +204,8 @@ func (r *run) requeueDropped() error {
 	return err
 }
 
-// awaiting returns the scan of a slot if it waits for the work queue to read a record, and otherwise nil.
+// awaiting returns the scan of a slot and the scan's row for a record, if that scan waits for the work queue to read the record.
+// Otherwise it returns nil for both.
 func awaiting(t *txn.Txn, system string, slot model.ScanSlot, key connectors.Key) (*run, *agentv1.ScanItem, error) {
 	if table.ScanItems.IsKnownEmpty(t.Tx) {
 		return nil, nil, nil
@@ -211,7 +232,8 @@ func (r *run) finishRead(key connectors.Key, item *agentv1.ScanItem) error {
 	return r.save()
 }
 
-// Ingest syncs a record that the work queue has read for the given cause, and passes it to the scans that wait for it.
+// Ingest syncs a record that the work queue has read for the given cause. It also passes the record to the job and the sweep if
+// they wait for it, and revises the record's findings from earlier checks.
 func Ingest(t *txn.Txn, e *event.Observed, read plan.ReadInfo, cause model.WorkCause) error {
 	r, item, err := awaiting(t, e.System, model.JobSlot, e.Record.Key)
 	if err != nil {
@@ -243,7 +265,8 @@ func Ingest(t *txn.Txn, e *event.Observed, read plan.ReadInfo, cause model.WorkC
 	return compareSynced(t, e.System, e.Record.Key, verify)
 }
 
-// ingestUnawaited syncs a record, unless it is unlinked and was read only for a job that has ended.
+// ingestUnawaited syncs a record for which no job waits. It skips an unlinked record that was read only for a job, because that
+// job has ended.
 func ingestUnawaited(t *txn.Txn, e *event.Observed, read plan.ReadInfo, cause model.WorkCause) error {
 	if cause == model.CauseJob {
 		if _, linked, err := t.RecordByKey(e.System, e.Record.Key); err != nil || !linked {
@@ -253,7 +276,8 @@ func ingestUnawaited(t *txn.Txn, e *event.Observed, read plan.ReadInfo, cause mo
 	return pipeline.IngestRecord(t, e.System, &e.Record, read)
 }
 
-// HandleReadFailed passes a failed read of the work queue to the scans that wait for it. The queue retries it.
+// HandleReadFailed passes a failed read of the work queue to the scans that wait for the record. The work queue itself retries
+// the read.
 func HandleReadFailed(t *txn.Txn, e *event.ReadFailed) error {
 	for _, slot := range []model.ScanSlot{model.JobSlot, model.SweepSlot} {
 		r, item, err := awaiting(t, e.System, slot, e.Key)
@@ -291,17 +315,22 @@ func dropUnawaited(t *txn.Txn, e *event.ReadFailed) error {
 	return waits.RemoveWork(t, e.System, it, state)
 }
 
-// failRead handles a failed read of a queued record. The scan goes on with others, so that one record cannot stop it.
+// failRead handles a failed read of a queued record. The scan goes on with other records, so that one record cannot stop it. A
+// job counts the record as failed if a retry cannot help, and otherwise waits for the retry. If the system has throttled the
+// read, the scan only backs off.
 func (r *run) failRead(e *event.ReadFailed, item *agentv1.ScanItem) error {
 	class := e.Fault.Class
 	final := class == connectors.ClassNotFound || class == connectors.ClassDenied || e.Oversize || e.Fault.IsInvalidRecord()
-	if class == connectors.ClassThrottled || !final && item.FailedMillis == 0 && r.WaitCode == "" {
+	// The record's first temporary failure makes the scan back off, unless the scan is waiting already.
+	startsBackoff := !final && item.FailedMillis == 0 && r.WaitCode == ""
+	if class == connectors.ClassThrottled || startsBackoff {
 		r.backOff(&e.Fault)
 	}
 	if class == connectors.ClassThrottled {
 		return r.save()
 	}
-	if r.slot == model.SweepSlot { // its finding waits for the retry
+	// The sweep need not wait here. The record stays unsettled, so the retried read is still compared.
+	if r.slot == model.SweepSlot {
 		return r.finishRead(e.Key, item)
 	}
 	hopeless, err := r.isHopeless(e.Key, item)
@@ -341,7 +370,8 @@ func HandleInspected(t *txn.Txn, e event.Inspected) error {
 	var outage *model.Fault
 	answered := false
 	for _, result := range e.Results {
-		if t.BudgetExhausted() { // the others are read again
+		// The remaining records stay pending, and are read again.
+		if t.BudgetExhausted() {
 			break
 		}
 		fault, err := r.judgeInspected(result)
@@ -354,7 +384,8 @@ func HandleInspected(t *txn.Txn, e event.Inspected) error {
 			outage = fault
 		}
 	}
-	if r.Calling = false; answered || r.CurrentPhase() == Settling { // which reads the records that have failed before
+	// Failures do not add up in the phase Settling, because that phase reads the very records that have failed before.
+	if r.Calling = false; answered || r.CurrentPhase() == Settling {
 		r.Failures = 0
 	}
 	if outage != nil && (!answered || outage.Class == connectors.ClassThrottled) {
@@ -363,8 +394,10 @@ func HandleInspected(t *txn.Txn, e event.Inspected) error {
 	return r.proceed()
 }
 
-// judgeInspected passes one result of an Inspect to the preset, and returns its fault. A throttled read stays pending.
-// In an outage, so do those of a dry run at first, because it has no later round.
+// judgeInspected passes one result of an effect.Inspect to the preset, and returns the fault of the read, if it failed.
+//
+// The record of a throttled read is not judged, and stays pending. During the first failures of an outage, the records of a dry
+// run stay pending too, because a dry run has no later round in which to read them again.
 func (r *run) judgeInspected(result event.Event) (fault *model.Fault, err error) {
 	var key connectors.Key
 	judge := r.preset().(comparer)
@@ -372,7 +405,8 @@ func (r *run) judgeInspected(result event.Event) (fault *model.Fault, err error)
 	case event.Observed:
 		key, err = e.Record.Key, judge.compareRead(&e.Record, e.ClockAhead)
 	case event.ReadFailed:
-		if e.Fault.Class == connectors.ClassThrottled || r.DryRun && e.Fault.IsOutage() && r.Failures < maxFailures/2 {
+		dryRunRetries := r.DryRun && e.Fault.IsOutage() && r.Failures < maxFailures/2
+		if e.Fault.Class == connectors.ClassThrottled || dryRunRetries {
 			return &e.Fault, nil
 		}
 		key, fault, err = e.Key, &e.Fault, judge.compareFailed(&e)

@@ -13,14 +13,15 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Scan is the stored state of a scan. The last one of each slot is kept for status queries.
+// Scan is the stored state of a scan, which walks over the records of a system in the background. A system has four slots, for
+// its job, its sweep, its verification and its plan. The last scan of each slot is kept for status queries.
 type Scan struct{ *agentv1.Scan }
 
-// Reasons why a scan waits, besides "system." and an error class.
+// These codes say why a scan waits. After a failed call, the code is "system." followed by the class of the error.
 const (
-	WaitRate = "job.rate"
-	WaitPoll = "verify.awaiting_poll"
-	WaitFeed = "hub.catching_up"
+	WaitRate = "job.rate"             // the scan's own rate allows no read yet
+	WaitPoll = "verify.awaiting_poll" // a poll may still list an edit that the check has seen
+	WaitFeed = "hub.catching_up"      // the agent lacks the pact, its feed or the system's schema
 )
 
 // maxWait limits one wait for a quota, which resets at least daily. A later due time means that the clock went back.
@@ -28,7 +29,7 @@ const maxWait = 24 * time.Hour
 
 var scans = table.Scans.Buffered()
 
-// Get returns the newest scan in a slot of a system. If there never was one, ok is false and s is empty.
+// Get returns the newest scan in a slot of a system. If the slot has never had a scan, ok is false and s is empty.
 func Get(tx store.Tx, system string, slot model.ScanSlot) (s Scan, ok bool, err error) {
 	s.Scan, ok, err = scans.At(system, string(slot)).Get(tx)
 	return s, ok, err
@@ -52,14 +53,15 @@ func (s Scan) Wait(nowMillis int64) (code string, untilMillis int64) {
 	return "", 0
 }
 
-// awaitsRate ignores a wait that no rate causes, because it means that the clock went back.
+// awaitsRate reports whether the scan's rate allows no read yet. No rate causes a wait of more than a second, so a longer wait
+// means that the clock went back, and is ignored.
 func (s Scan) awaitsRate(nowMillis int64) bool {
 	return s.ReadMillis > nowMillis && s.ReadMillis <= nowMillis+time.Second.Milliseconds()
 }
 
 // A preset chooses the phases and the records of a scan, and judges the records.
 type preset interface {
-	// visitPage does the next part of a phase other than Clearing. It sets LastPage if that was the last.
+	// visitPage does the next part of a phase other than Clearing. It sets LastPage if that part was the last.
 	visitPage() error
 	// leavePhase enters the next phase, or ends the scan.
 	leavePhase() error
@@ -75,7 +77,7 @@ type comparer interface {
 	compareFailed(*event.ReadFailed) error
 }
 
-// run is one scan within one step.
+// run is a scan that has been loaded for one step. Changes to it are stored by save.
 type run struct {
 	Scan
 	t      *txn.Txn
@@ -84,6 +86,7 @@ type run struct {
 	cell   *table.Cell[*agentv1.Scan]
 }
 
+// load returns the scan in a slot of a system. The scan is empty if the slot has never been used.
 func load(t *txn.Txn, system string, slot model.ScanSlot) (*run, error) {
 	cell, err := scans.At(system, string(slot)).Cell(t.Tx)
 	if err != nil {
@@ -109,14 +112,15 @@ func (r *run) preset() preset {
 
 func (r *run) id() model.ScanID { return model.ScanID{Slot: r.slot, StartedMillis: r.StartedMillis} }
 
-// begin replaces the slot's last scan with a new one that has the given kind and settings.
+// begin replaces the slot's last scan with the new scan s, which has its kind and settings. The start time identifies a scan, so
+// it is always later than the start time of the last scan.
 func (r *run) begin(s *agentv1.Scan) {
 	s.State, s.StartedMillis, s.RunMillis = model.ScanRunning, max(r.t.Now, r.StartedMillis+1), r.t.Now
 	r.Scan.Scan = s
 	r.enter(Clearing)
 }
 
-// end ends the scan. Its rows stay until the next one clears them.
+// end ends the scan. Its items and findings stay until the slot's next scan clears them.
 func (r *run) end(state model.ScanState) {
 	r.enter(Idle)
 	r.State, r.FinishedMillis, r.Calling, r.WaitCode = state, r.t.Now, false, ""
@@ -158,7 +162,7 @@ func HandleStart(t *txn.Txn, e event.StartScanCommand) error {
 	return startJob(t, e.System, settings)
 }
 
-// HandleSetState pauses, resumes or cancels a scan. Reads and repairs that it has queued go on.
+// HandleSetState pauses, resumes or cancels a scan. Reads and repairs that the scan has already queued go on.
 func HandleSetState(t *txn.Txn, e event.SetScanStateCommand) error {
 	r, err := load(t, e.System, e.Slot)
 	switch {
@@ -184,8 +188,11 @@ func HandleSetState(t *txn.Txn, e event.SetScanStateCommand) error {
 	return r.save()
 }
 
-// Resume makes the scans of a system repeat their calls at once, because a restart drops those in flight. A rebuilt
-// store keeps its job, but has lost the findings of its checks.
+// Resume is called when the agent starts or reloads its configuration. It makes the open scans of a system repeat their calls at
+// once, because a restart drops the calls in flight.
+//
+// rebuilt is true at the first start with a new or rebuilt store. A rebuilt store keeps its job, but has lost the findings of its
+// checks, so Resume deletes all scans except the job.
 func Resume(t *txn.Txn, system string, rebuilt bool) error {
 	for _, slot := range []model.ScanSlot{model.JobSlot, model.SweepSlot, model.VerifySlot, model.PlanSlot} {
 		r, err := load(t, system, slot)
