@@ -11,23 +11,28 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file defines the content and the encoding of an attestation. An agent divides the records of a pact into buckets, and
+// attests a short summary of each bucket. Partners compare the buckets with their own, to detect a hub that withholds ops.
+
 // attestation is an agent's statement of what it has received in one pact. See docs/develop/formats.md.
 type attestation struct {
-	position    crdt.Position // the feed was complete up to here
-	version     uint32        // of the pact
+	// position is how far the agent had read the feed. Its local feed was complete up to there.
+	position crdt.Position
+	// version is the agent's version of the pact.
+	version uint32
+	// versionHash is the hash of that version's document.
 	versionHash [32]byte
 	buckets     [localfeed.NumBuckets]bucket
-	// excused are the buckets that may differ from an honest hub's, because the agent dropped an
-	// op or the hub refused a part of its reseed.
+	// excused has the buckets that may differ from a partner's even if the hub is honest, because the agent has dropped an op or
+	// the hub has refused a part of the agent's reseed.
 	excused bucketSet
-	// otherEpochs are the epochs, besides that of position, that the agent has been in or has seen
-	// in an attestation.
+	// otherEpochs lists the epochs that the agent has been in or has seen in an attestation, except for the epoch of position.
 	otherEpochs []crdt.Epoch
-	// summary is the envelope of a Summary, or empty.
+	// summary is a sealed [Summary], or empty.
 	summary []byte
 }
 
-// bucket is the short form of an localfeed.Bucket.
+// bucket is the short form of a localfeed.Bucket: the sum of the stamps of its registers, and a hash of their ops.
 type bucket struct {
 	stamps localfeed.StampSum
 	hash   [16]byte
@@ -66,7 +71,8 @@ func (h *attestation) digest() []byte {
 	return sum[:digestBytes]
 }
 
-// fingerprint changes whenever a new attestation is needed. Receiving an attestation never changes it.
+// fingerprint changes whenever a new attestation is needed. Receiving an attestation never changes the fingerprint, so two agents
+// do not answer each other's attestations forever.
 func (h *attestation) fingerprint() []byte {
 	return binary.BigEndian.AppendUint32(h.digest(), h.excused)
 }
@@ -84,7 +90,7 @@ func (h *attestation) encode() value.Value {
 	})
 }
 
-// decodeAttestation decodes the result of encode, and reports whether v is one. It ignores unknown keys.
+// decodeAttestation decodes the result of encode. ok is false if v is not a valid attestation. Unknown keys are ignored.
 func decodeAttestation(v value.Value) (h attestation, ok bool) {
 	ok = true
 	get := func(key string, kind value.Kind) value.Value {
@@ -97,8 +103,9 @@ func decodeAttestation(v value.Value) (h attestation, ok bool) {
 	hash, buckets := get("version_hash", value.KindBytes).AsBytes(), get("buckets", value.KindBytes).AsBytes()
 	epochs := get("other_epochs", value.KindList)
 	summary := get("summary", value.KindBytes).AsBytes()
-	if !ok || epoch == 0 || version < 1 || version > math.MaxUint32 || excused < 0 || excused > int64(allBuckets) ||
-		len(hash) != len(h.versionHash) || len(buckets) != localfeed.NumBuckets*bucketBytes || epochs.Len() > maxOtherEpochs {
+	numbersValid := epoch != 0 && version >= 1 && version <= math.MaxUint32 && excused >= 0 && excused <= int64(allBuckets)
+	sizesValid := len(hash) == len(h.versionHash) && len(buckets) == localfeed.NumBuckets*bucketBytes
+	if !ok || !numbersValid || !sizesValid || epochs.Len() > maxOtherEpochs {
 		return attestation{}, false
 	}
 	h = attestation{

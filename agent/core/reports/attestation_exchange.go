@@ -23,6 +23,13 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file decides when the agent emits its attestation, and when it compares the attestations of its partners. Package feed
+// reports each handshake and batch with NoteHandshake and NoteBatch, which only note that work is due. AdvanceAttestations does
+// that work once the feed has been read to its end.
+//
+// An attestation divides the pact's records into buckets, and has a hash of each bucket.
+
+// state is the stored state of the attestations of one pact.
 type state = agentv1.AttestationState
 
 func stateRow(name crdt.Pact) table.Row[*state] { return table.AttestationStates.At(string(name)) }
@@ -37,7 +44,7 @@ func updateState(t *txn.Txn, name crdt.Pact, change func(*state)) error {
 	return stateRow(name).Put(t.Tx, st)
 }
 
-// schedule makes an attestation due after Config.AttestationInterval, unless one is due already.
+// schedule makes an attestation due after Config.AttestationInterval, unless an attestation is scheduled already.
 func schedule(t *txn.Txn, st *state) {
 	if st.DueMillis == 0 && t.Config.AttestationInterval > 0 {
 		st.DueMillis = t.Now + t.Config.AttestationInterval.Milliseconds()
@@ -45,8 +52,8 @@ func schedule(t *txn.Txn, st *state) {
 	}
 }
 
-// NoteHandshake must be called for each handshake, with the feed as it was before. The epoch, the
-// pact's version or its members may have changed.
+// NoteHandshake must be called for each handshake, with the feed as it was before the handshake. It schedules a comparison and an
+// attestation, because the epoch, the pact's version or its members may have changed.
 func NoteHandshake(t *txn.Txn, e *event.Handshake, before *localfeed.Feed) error {
 	return updateState(t, e.Pact, func(st *state) {
 		if e.Epoch == before.Epoch {
@@ -59,7 +66,8 @@ func NoteHandshake(t *txn.Txn, e *event.Handshake, before *localfeed.Feed) error
 	})
 }
 
-// NoteBatch must be called for each batch of the current epoch, before it is applied to the feed f.
+// NoteBatch must be called for each batch of the current epoch, before the batch is applied to the feed f. It schedules an
+// attestation if the batch has ops of a bucket, and a comparison if the batch has a partner's attestation.
 func NoteBatch(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {
 	st, err := stateRow(e.Pact).Load(t.Tx)
 	if err != nil {
@@ -69,7 +77,7 @@ func NoteBatch(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {
 		return nil
 	}
 	if f.Offset == 0 {
-		st.Dropped = 0 // every op is decided again
+		st.Dropped = 0 // the feed is read from its start, so the dropped ops get another chance
 	}
 	if len(st.Delivered) != localfeed.NumBuckets {
 		st.Delivered = make([]uint64, localfeed.NumBuckets)
@@ -86,9 +94,8 @@ func NoteBatch(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {
 	return stateRow(e.Pact).Put(t.Tx, st)
 }
 
-// RecordDropped records that an op in a pact's feed was not stored in the local feed. Until the feed is
-// read again from its start, neither this agent nor its partners raise an alarm about the bucket of
-// the op's key, which need not be valid.
+// RecordDropped records that an op in a pact's feed was not stored in the local feed. key is the op's key, and need not be valid.
+// Until the feed is read again from its start, neither this agent nor its partners raise an alarm about the key's bucket.
 func RecordDropped(t *txn.Txn, name crdt.Pact, key crdt.Key) error {
 	index, ok := localfeed.BucketOf(key)
 	if !ok || key.Pact != name {
@@ -100,13 +107,13 @@ func RecordDropped(t *txn.Txn, name crdt.Pact, key crdt.Key) error {
 	})
 }
 
-// HasGaps reports whether the local feed is known to lack ops of the feed that it has read.
+// HasGaps reports whether the agent has dropped ops of the feed, so that its local feed is known to lack them.
 func HasGaps(tx store.Tx, name crdt.Pact) (bool, error) {
 	st, err := stateRow(name).Load(tx)
 	return st.Dropped != 0, err
 }
 
-// Resend schedules a new attestation in place of one that the hub refused.
+// Resend schedules a new attestation after the hub has refused the last attestation.
 func Resend(t *txn.Txn, name crdt.Pact) error {
 	return updateState(t, name, func(st *state) {
 		st.Sent = nil
@@ -150,7 +157,8 @@ func AdvanceAttestations(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	return stateRow(name).Put(t.Tx, st)
 }
 
-// isDue also reports true if the clock was set back since the attestation was scheduled.
+// isDue reports whether it is time for the scheduled attestation. It also reports true if the clock was set back since the
+// attestation was scheduled.
 func isDue(t *txn.Txn, st *state) bool {
 	wait := st.DueMillis - t.Now
 	return st.DueMillis != 0 && t.Config.AttestationInterval > 0 && (wait <= 0 || wait > t.Config.AttestationInterval.Milliseconds())
@@ -171,6 +179,7 @@ func HandleWoken(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	return watchAck(t, name, f, st)
 }
 
+// loadView returns the agent's own state of a pact, in the form of an attestation that has no summary yet.
 func loadView(tx store.Tx, cfg *model.Config, p *pact.Pact, f *localfeed.Feed, st *state) (*view, error) {
 	buckets, err := localfeed.Buckets(tx, p.Name)
 	if err != nil {
@@ -188,7 +197,7 @@ func loadView(tx store.Tx, cfg *model.Config, p *pact.Pact, f *localfeed.Feed, s
 	return v, nil
 }
 
-// isPartner reports whether an agent is another current agent of a member.
+// isPartner reports whether an agent is a current agent of a member of the pact, other than this agent.
 func isPartner(cfg *model.Config, p *pact.Pact, site crdt.Site, agent crdt.AgentName) bool {
 	return (site != cfg.Site || agent != cfg.Agent) && p.IsMember(site) && !cfg.Keyring.IsFormerAgent(p.Name, site, agent)
 }
@@ -209,7 +218,8 @@ func partnerAttestations(tx store.Tx, cfg *model.Config, p *pact.Pact) (all []*c
 	return all, err
 }
 
-// compareAll compares each partner's newest attestation with own, and adds its epoch to own.
+// compareAll compares each partner's newest attestation with own, the agent's own state. It also adds each partner's epoch to the
+// epochs that own has seen.
 func compareAll(t *txn.Txn, p *pact.Pact, own *view) error {
 	all, err := partnerAttestations(t.Tx, t.Config, p)
 	if err != nil {
@@ -223,10 +233,12 @@ func compareAll(t *txn.Txn, p *pact.Pact, own *view) error {
 	return nil
 }
 
+// comparePartner compares the partner's attestation in op with own, and stores the findings. It emits a notice when the alarm
+// about the partner begins, changes or ends.
 func comparePartner(t *txn.Txn, own *view, op *crdt.Op) error {
 	v, err := t.Config.Keyring.Open(op)
 	if errors.Is(err, crdt.ErrNewer) {
-		return nil // the partner shows as not matched
+		return nil // the op's format is newer than this agent, so the partner merely shows as not matched
 	}
 	theirs, valid := decodeAttestation(v) // v is null after any other error
 	row := table.PartnerAttestations.At(string(op.Key.Pact), string(op.Author.Site), string(op.Author.Agent))
@@ -260,8 +272,9 @@ func comparePartner(t *txn.Txn, own *view, op *crdt.Op) error {
 	return row.Put(t.Tx, next)
 }
 
-// emit emits own with a new summary. If that is nil, it repeats the previous summary, and emits nothing if the
-// last attestation had the same content. The attestation stays due while the previous one is in the outbox.
+// emit emits own as the agent's attestation, with the given summary. If summary is nil, emit repeats the previous summary, and
+// emits nothing if the last attestation had the same content. While the previous attestation is in the outbox, nothing is
+// emitted, and the new attestation stays due. The caller stores st.
 func emit(t *txn.Txn, p *pact.Pact, f *localfeed.Feed, own *view, st *state, summary *Summary) error {
 	systems, fingerprint := t.SystemsOf(p.Name), own.fingerprint()
 	if len(systems) == 0 || summary == nil && bytes.Equal(fingerprint, st.Sent) {
@@ -275,7 +288,9 @@ func emit(t *txn.Txn, p *pact.Pact, f *localfeed.Feed, own *view, st *state, sum
 	}
 	if summary == nil {
 		if _, last := openAttestation(t.Config.Keyring, &previous.Op); last != nil {
-			sealSummary(t, key, &own.attestation, last) // the check of the hub must not wait for a key
+			// If the summary cannot be sealed, the attestation goes without it, because the check of the hub must not wait for a
+			// key.
+			sealSummary(t, key, &own.attestation, last)
 		}
 	} else if !sealSummary(t, key, &own.attestation, summary) {
 		return nil

@@ -13,12 +13,17 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// MaxFeedLag is how long a hub may keep reporting an end of the feed that precedes an offset which it
-// reported or acknowledged earlier. An honest node does so briefly while it lags behind the leader.
+// This file has the two checks of the hub that an agent makes without a partner. The feed must reach every offset that the hub
+// has reported or acknowledged (checkEnd). And the feed must deliver each acknowledged op, or a version that replaces the op
+// (CheckCovered).
+
+// MaxFeedLag is how long a hub may keep reporting a head that precedes an offset which the hub has reported or acknowledged
+// earlier. An honest node of a hub does so briefly while it lags behind the leader.
 const MaxFeedLag = 5 * time.Minute
 
-// checkEnd checks the end of the feed that the hub reports now against the greatest earlier one,
-// and reports whether it changed st.
+// checkEnd checks end, the head that the hub reports now. It must not precede maxEnd, the greatest head that the hub has reported
+// earlier, nor the acknowledged offset in st. If the feed stays too short for MaxFeedLag, checkEnd raises an alarm. It reports
+// whether it has changed st.
 func checkEnd(t *txn.Txn, name crdt.Pact, st *state, end, maxEnd crdt.Offset) (changed bool) {
 	switch {
 	case end >= max(maxEnd, crdt.Offset(st.AckedOffset)):
@@ -36,6 +41,7 @@ func checkEnd(t *txn.Txn, name crdt.Pact, st *state, end, maxEnd crdt.Offset) (c
 	return false
 }
 
+// resetEnd forgets that the feed was too short, and clears the alarm about that.
 func resetEnd(t *txn.Txn, name crdt.Pact, st *state) {
 	if st.Truncated {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeAlarmCleared, Pact: name, Code: CodeTruncated})
@@ -43,8 +49,8 @@ func resetEnd(t *txn.Txn, name crdt.Pact, st *state) {
 	st.AckedOffset, st.ShortSinceMillis, st.Truncated = 0, 0, false
 }
 
-// watchAck makes checkEnd expect the offset of the oldest op in the outbox, if the feed has yet to
-// reach it.
+// watchAck makes checkEnd expect the offset at which the hub has acknowledged the oldest op in the outbox, if the feed has yet to
+// reach that offset.
 func watchAck(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, st *state) error {
 	if st.AckedOffset != 0 {
 		return nil
@@ -72,8 +78,9 @@ var lostOps = table.Convert(table.LostOps,
 	},
 	func(d *table.Decoder, m *agentv1.LostOp) lostOp { return lostOp{d.OpID(m.Op), crdt.Stamp(m.Stamp)} })
 
-// CheckCovered raises an alarm unless received, the version in the local feed, is op or a greater one. The hub
-// must have acknowledged op, and the feed must be complete up to its offset.
+// CheckCovered checks that the feed has delivered op, an op of this agent. It raises an alarm unless received, the register's
+// version in the local feed, is op or a version that wins over op. The hub must have acknowledged op, and the feed must be
+// complete up to the op's offset.
 func CheckCovered(t *txn.Txn, op *crdt.Op, received *crdt.Register) error {
 	index, ok := localfeed.BucketOf(op.Key)
 	if !ok || !txn.IsOlderThan(received, op.Stamp, op.Author) {
@@ -87,7 +94,8 @@ func CheckCovered(t *txn.Txn, op *crdt.Op, received *crdt.Register) error {
 	if err != nil {
 		return err
 	}
-	if st.Dropped&(1<<index) != 0 { // this agent has dropped ops of its bucket
+	// This agent has dropped ops of the bucket of op, so the hub may well have delivered op or its replacement.
+	if st.Dropped&(1<<index) != 0 {
 		return nil
 	}
 	row := lostOps.At(string(key.Pact), string(key.Type), table.ID(key.Record), string(key.Field))
@@ -104,8 +112,8 @@ func CheckCovered(t *txn.Txn, op *crdt.Op, received *crdt.Register) error {
 // maxClearedOps limits the rows that one step deletes.
 const maxClearedOps = 256
 
-// clearLostOps deletes the leading lost ops that the local feed now reflects, and ends the alarm if none
-// is left. The caller stores st.
+// clearLostOps deletes the lost ops that the local feed now reflects, up to the first op that is still lost. It ends the alarm if
+// no lost op is left. The caller stores st.
 func clearLostOps(t *txn.Txn, name crdt.Pact, st *state) error {
 	if st.LostSinceMillis == 0 {
 		return nil

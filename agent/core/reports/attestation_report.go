@@ -13,8 +13,13 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// summaryOp returns the op for which the summary in an attestation is sealed. It is never published. Its key is one
-// that the keyring encrypts, and its base binds the envelope to the attestation.
+// This file tells partners whether their changes were applied, and reads what the partners report in return. The agent's
+// [Summary] travels encrypted inside its attestation. PublishAttestation sends the summary, and List returns the summaries of the
+// partners.
+
+// summaryOp returns the op for which the summary in the attestation h is sealed. The keyring seals values only for an op, so this
+// op is made up, and is never published. It names a register whose values the keyring encrypts, and its base binds the sealed
+// summary to the attestation's position.
 func summaryOp(key crdt.Key, by crdt.Author, h *attestation) *crdt.Op {
 	return &crdt.Op{
 		Key: key.Sibling(crdt.HeldField(by.Site, string(by.Agent))), Author: by, Base: crdt.Base{Origin: h.position}, Value: h.summary,
@@ -28,7 +33,8 @@ func sealSummary(t *txn.Txn, key crdt.Key, h *attestation, s *Summary) bool {
 	return err == nil
 }
 
-// openAttestation returns the attestation in op, which may be zero, and its summary. Each is nil if it is invalid or cannot be read.
+// openAttestation returns the attestation in op and the attestation's summary. op may be zero. Each result is nil if it is
+// invalid or cannot be read.
 func openAttestation(keys *keyring.Keyring, op *crdt.Op) (*attestation, *Summary) {
 	v, _ := keys.Open(op) // v is null after an error
 	h, valid := decodeAttestation(v)
@@ -43,7 +49,8 @@ func openAttestation(keys *keyring.Keyring, op *crdt.Op) (*attestation, *Summary
 	return &h, &s
 }
 
-// NeedsPublishing reports whether some member would not find s in this agent's newest attestation.
+// NeedsPublishing reports whether some member would not find s in this agent's newest attestation. That attestation may have
+// another summary, or its summary may be sealed with a key from before the member joined.
 func NeedsPublishing(tx store.Tx, cfg *model.Config, p *pact.Pact, s *Summary) (bool, error) {
 	r, _, err := txn.Desired(tx, attestationKey(p, cfg.Site, cfg.Agent))
 	if err != nil {
@@ -63,8 +70,9 @@ type Summarized struct {
 // Now implements event.Event.
 func (e Summarized) Now() int64 { return e.NowMillis }
 
-// PublishAttestation emits an attestation with the summary s. Later attestations repeat it. Publish does nothing while the feed is incomplete,
-// the previous attestation is in the outbox or a key is missing, so the caller repeats it while [NeedsPublishing].
+// PublishAttestation emits an attestation with the summary s. Later attestations repeat that summary. It does nothing while the
+// feed is incomplete, the previous attestation is in the outbox or a key is missing. The caller therefore repeats the call while
+// [NeedsPublishing] is true.
 func PublishAttestation(t *txn.Txn, name crdt.Pact, s *Summary) error {
 	p := t.Config.Pacts[name]
 	f, err := localfeed.GetFeed(t.Tx, name)
@@ -91,23 +99,24 @@ func PublishAttestation(t *txn.Txn, name crdt.Pact, s *Summary) error {
 	return stateRow(name).Put(t.Tx, st)
 }
 
-// Report is the newest attestation of a partner. The feed's reader has verified its signature, and the local feed never
-// replaces it with an older one.
+// Report is the newest attestation of a partner. The driver has verified the attestation's signature, and the local feed never
+// replaces an attestation with an older attestation.
 type Report struct {
 	Site  crdt.Site
 	Agent crdt.AgentName // "" if no attestation of the site has arrived
-	// AtMillis is when the partner made the attestation, and Position is how far it had read the feed. They are zero
-	// if there is no valid attestation.
+	// AtMillis is when the partner made the attestation, or 0 if there is no valid attestation.
 	AtMillis int64
+	// Position is how far the partner had read the feed, or zero if there is no valid attestation.
 	Position crdt.Position
-	// Current means that the partner had received all that this agent has.
+	// Current is true if the partner had received exactly the ops that this agent has now.
 	Current bool
-	// Summary is nil if there is none that is valid and can be read. Its times are not after AtMillis.
-	// Its changes are claims, which the caller must compare with the local feed.
+	// Summary is nil unless the attestation has a valid summary that this agent can read. Its times are not after AtMillis. Its
+	// changes are only the partner's claims, which the caller must compare with the local feed.
 	Summary *Summary
 }
 
-// List returns a report for each other agent that has sent an attestation, and for each member without one.
+// List returns a report for each other agent that has sent an attestation, and an empty report for each other member that has
+// sent no attestation.
 func List(tx store.Tx, cfg *model.Config, p *pact.Pact, nowMillis int64) ([]Report, error) {
 	p = p.Whole()
 	own, _, err := readView(tx, cfg, p)
@@ -135,7 +144,7 @@ func List(tx store.Tx, cfg *model.Config, p *pact.Pact, nowMillis int64) ([]Repo
 	return all, nil
 }
 
-// notAfter limits the times of s, which may be nil, and returns it.
+// notAfter lowers the times in s that are later than millis to millis, and returns s. s may be nil.
 func (s *Summary) notAfter(millis int64) *Summary {
 	if s == nil {
 		return nil
@@ -147,8 +156,9 @@ func (s *Summary) notAfter(millis int64) *Summary {
 	return s
 }
 
-// HasReceived reports whether the partner had read the version of a register with the given origin. epoch is the
-// hub's current one, whose feed has the versions of earlier epochs from its start.
+// HasReceived reports whether the partner had read the version of a register with the given origin. epoch is the hub's current
+// epoch. A partner that has attested the current epoch has all versions from earlier epochs, because an epoch's feed starts with
+// them.
 func (r *Report) HasReceived(origin crdt.Position, epoch crdt.Epoch) bool {
 	if origin.Epoch == r.Position.Epoch {
 		return origin.Offset <= r.Position.Offset

@@ -14,7 +14,7 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Codes of alarms. Those that rest on a partner's attestation may also be the fault of that partner.
+// These are the codes of alarms. An alarm that rests on a partner's attestation may be the fault of that partner, and not of the hub.
 const (
 	CodeWithheld       = "feed.withheld"        // a partner has received ops that this agent has not
 	CodeDiverged       = "feed.diverged"        // a partner has read the same feed and has another state
@@ -22,7 +22,7 @@ const (
 	CodeEpochSplit     = "feed.epoch_split"     // a partner is active in another epoch
 	CodeBadAttestation = "feed.bad_attestation" // a partner's attestation is malformed
 	CodeOpLost         = "feed.op_lost"         // the feed does not reflect an acknowledged op
-	CodeTruncated      = "feed.truncated"       // the feed has ended too early for MaxFeedLag
+	CodeTruncated      = "feed.truncated"       // the feed has stayed shorter than the hub had reported, for MaxFeedLag
 )
 
 // Alarm is evidence against the hub.
@@ -33,13 +33,14 @@ type Alarm struct {
 	SinceMillis int64
 }
 
-// Partner tells when another agent had last received the same ops as this one.
+// Partner says when another agent last had the same ops as this agent.
 type Partner struct {
 	Name string // "site/agent", or only the site if none of its attestations has arrived
-	// MatchedMillis is when the partner made its last attestation that matched, on its clock, and Digest
-	// is Status.Digest at the time of that match. They are zero if none has matched.
+	// MatchedMillis is when the partner made its last attestation that matched, on the partner's clock. It is 0 if no attestation
+	// has matched.
 	MatchedMillis int64
-	Digest        string
+	// Digest is AttestationStatus.Digest at the time of that match, or "".
+	Digest string
 }
 
 // AttestationStatus is the result of all checks of one pact.
@@ -90,7 +91,7 @@ func AttestationStatusOf(tx store.Tx, cfg *model.Config, p *pact.Pact) (Attestat
 	return out, err
 }
 
-// readView is loadView for a caller that has loaded nothing.
+// readView loads the feed and the attestation state of a pact, and returns the result of loadView together with that state.
 func readView(tx store.Tx, cfg *model.Config, p *pact.Pact) (*view, *state, error) {
 	f, err := localfeed.GetFeed(tx, p.Name)
 	if err != nil {

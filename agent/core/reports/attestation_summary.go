@@ -14,10 +14,11 @@ const MaxChanges = 200
 const (
 	// maxCount limits the counts of a Check, so that their sum does not overflow.
 	maxCount = 1 << 48
-	// summaryPadBytes is the step of a summary's size. The hub cannot tell a few changes from none.
+	// A summary is padded to a multiple of about summaryPadBytes, so that the hub cannot tell a few changes from no changes by
+	// the size.
 	summaryPadBytes = 1024
-	// maxClockLead is how far an attestation may be dated ahead of this agent's clock. A later one would look
-	// fresh for too long, and no honest attestation could replace it.
+	// maxClockLead is how far an attestation may be dated ahead of this agent's clock. An attestation with a later date would
+	// look fresh for too long, and no honest attestation could replace it.
 	maxClockLead = time.Hour
 )
 
@@ -27,17 +28,20 @@ type Summary struct {
 	Check Check
 	// Obstacle is why one of the systems applies no changes now, or zero.
 	Obstacle Reason
-	// Changes are received changes that are not applied. More means that there may be others.
+	// Changes lists received changes that are not applied.
 	Changes []Change
-	More    bool
+	// More is true if there may be further changes that Changes does not list.
+	More bool
 }
 
 // Check is the result of the latest comparison of an agent's systems with the pact.
 type Check struct {
-	AtMillis                        int64 // 0 if there has been none
+	AtMillis                        int64 // 0 if there has been no comparison
 	Matching, Differing, Unreadable int64 // numbers of records
-	Intended, UnderWay              int64
-	Partial                         bool // it left out records or systems
+	// Intended counts the records that differ on purpose, and UnderWay counts the records whose changes are still being synced.
+	Intended, UnderWay int64
+	// Partial is true if the comparison left out records or systems.
+	Partial bool
 }
 
 // Change is a received change that a system has not applied.
@@ -47,7 +51,7 @@ type Change struct {
 	// Field is the pact's field or collection. It is "" for the create or delete of the record.
 	Field crdt.Field
 	Entry crdt.RecordID // zero unless Field is a collection
-	Stamp crdt.Stamp    // of the op
+	Stamp crdt.Stamp    // the stamp of the change's op
 
 	Reason      Reason
 	SinceMillis int64
@@ -56,12 +60,12 @@ type Change struct {
 // Reason is why a change is not applied. It is coarse on purpose.
 type Reason uint8
 
-// Reasons. Those from ReasonWritesFailing on can also be a Summary.Obstacle, and a greater one hides a lesser one.
+// The reasons from ReasonWritesFailing on can also be a Summary.Obstacle. If there are several obstacles, the greatest is reported.
 const (
-	ReasonQueued   Reason = iota + 1 // it waits for its turn
-	ReasonRefused                    // the system or the binding does not accept it
-	ReasonHeld                       // it waits for an operator
-	ReasonDeclined                   // an operator or the binding has decided to go without it
+	ReasonQueued   Reason = iota + 1 // the change waits for its turn
+	ReasonRefused                    // the system or the binding does not accept the change
+	ReasonHeld                       // the change waits for an operator
+	ReasonDeclined                   // an operator or the binding has decided to go without the change
 	ReasonWritesFailing
 	ReasonSystemDown // the agent cannot reach the system or log in
 	ReasonPaused
@@ -87,7 +91,7 @@ func (s *Summary) encode() value.Value {
 // Equal reports whether two summaries have the same content.
 func (s *Summary) Equal(other *Summary) bool { return s.encode().Equal(other.encode()) }
 
-// decoder checks the parts of an untrusted value.
+// decoder checks the parts of an untrusted value. invalid is true once any part has had the wrong kind, size or range.
 type decoder struct{ invalid bool }
 
 func (d *decoder) of(v value.Value, kind value.Kind) value.Value {
@@ -108,7 +112,7 @@ func (d *decoder) id(v value.Value) (id crdt.RecordID) {
 	return id
 }
 
-// decodeSummary decodes the result of encode, and reports whether v is one. It ignores unknown keys.
+// decodeSummary decodes the result of encode, and reports whether v is a valid summary. It ignores unknown keys.
 func decodeSummary(v value.Value) (Summary, bool) {
 	var d decoder
 	get := func(key string) value.Value {

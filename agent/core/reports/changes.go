@@ -14,6 +14,10 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file finds the changes of this agent that a partner has not applied, so that the users who made them can be told. There
+// are two sources. The partner's summary lists the changes that it has received and not applied; OwnChanges checks those
+// untrusted claims. NotReceived finds the changes that the partner has not even read.
+
 // These limit the work of NotReceived.
 const (
 	maxPagesRead = 2_000
@@ -26,8 +30,8 @@ type OwnChange struct {
 	Op crdt.Op
 }
 
-// ChangeOf returns the change that op is part of, without a reason or time. ok is false if op is not an edit of
-// a record or an entry.
+// ChangeOf returns the change that op is part of, without a reason or time. ok is false if op is not an edit of a record or an
+// entry, or if the entry's parent is unknown.
 func ChangeOf(t *txn.Txn, op *crdt.Op) (c Change, ok bool, err error) {
 	key := op.Key
 	p := t.Config.View(key.Pact, key.Type)
@@ -48,13 +52,15 @@ func ChangeOf(t *txn.Txn, op *crdt.Op) (c Change, ok bool, err error) {
 	return c, ok, err
 }
 
-// IsSameSubject reports whether two changes are about the same field, entry, or create or delete.
+// IsSameSubject reports whether two changes are about the same subject: one field, one entry, or the create or delete of one
+// record.
 func IsSameSubject(a, b *Change) bool {
 	return a.Record == b.Record && a.Entry == b.Entry && a.Field == b.Field && a.Type == b.Type
 }
 
-// OwnChanges returns those of a partner's claims that are about current versions which this agent wrote. Only the
-// reason and the time of a result come from the partner, and the time is not before the edit.
+// OwnChanges returns the changes that a partner claims not to have applied, but only those changes that this agent wrote and that
+// are still current. Only the reason and the time of each result come from the partner. The time is limited to the span between
+// the edit and now.
 func OwnChanges(t *txn.Txn, whole *pact.Pact, claims []Change) (all []OwnChange, err error) {
 	for _, claim := range claims {
 		p, known := whole.View(claim.Type)
@@ -80,7 +86,8 @@ func OwnChanges(t *txn.Txn, whole *pact.Pact, claims []Change) (all []OwnChange,
 	return all, nil
 }
 
-// findOwn looks for the op of this agent that a claim means, among the registers of the record or entry key.
+// findOwn looks for the op of this agent that a claim refers to, among the registers of the record or entry that key names. It
+// reports whether it has found the op.
 func findOwn(t *txn.Txn, key crdt.Key, claim *Change) (OwnChange, bool, error) {
 	registers, err := localfeed.OfRecord(t.Tx, key)
 	if err != nil {
@@ -102,8 +109,9 @@ func findOwn(t *txn.Txn, key crdt.Key, claim *Change) (OwnChange, bool, error) {
 	return OwnChange{}, false, nil
 }
 
-// NotReceived returns this agent's changes that the hub has and the partner's attestation does not cover, without a reason.
-// It finds them in the journal, newest first. more means that it did not get to the oldest.
+// NotReceived returns this agent's changes that the hub has, but that the partner had not read when it made the attestation r.
+// The changes have no reason. NotReceived finds them in the journal, going back from the newest edit. more is true if it stopped
+// at a limit before it reached the oldest such change.
 func NotReceived(t *txn.Txn, p *pact.Pact, r *Report) (all []OwnChange, more bool, err error) {
 	feed, err := localfeed.GetFeed(t.Tx, p.Name)
 	if err != nil {
@@ -122,7 +130,7 @@ func NotReceived(t *txn.Txn, p *pact.Pact, r *Report) (all []OwnChange, more boo
 			return err
 		}
 		if reached = r.HasReceived(edit.Origin, feed.Epoch); reached {
-			return store.ErrStop // the hub applies an agent's ops in their order
+			return store.ErrStop // the hub applies an agent's ops in order, so the partner has all earlier edits too
 		}
 		c, ok, err := ChangeOf(t, &edit.Op)
 		if ok {
@@ -134,7 +142,8 @@ func NotReceived(t *txn.Txn, p *pact.Pact, r *Report) (all []OwnChange, more boo
 	return combine(all), len(all) > 0 && !reached && !complete, err
 }
 
-// currentVersion returns the register of an edit's journal line, if the edit is its version in the local feed.
+// currentVersion returns the register that the journal line l has edited, and reports whether that edit is still the register's
+// version in the local feed. The line does not name the register's type, so each possible type is tried.
 func currentVersion(t *txn.Txn, whole *pact.Pact, l *journal.RecordLine) (crdt.Register, bool, error) {
 	var types []crdt.Type
 	if sys, running := t.Config.Systems[l.System]; running {
@@ -157,7 +166,8 @@ func currentVersion(t *txn.Txn, whole *pact.Pact, l *journal.RecordLine) (crdt.R
 	return crdt.Register{}, false, nil
 }
 
-// combine leaves one change of each subject, and lets the create or delete of a record stand for all its changes.
+// combine keeps one change for each field or entry. If the create or delete of a record is among the changes, combine drops all
+// other changes of that record.
 func combine(all []OwnChange) []OwnChange {
 	type subject struct {
 		record, entry crdt.RecordID

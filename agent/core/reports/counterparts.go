@@ -20,15 +20,18 @@ type Counterpart struct {
 	Site   crdt.Site
 	System string
 	wording.Ticket
-	// End is the reason why changes no longer reach it. EndOp has reported that, and is zero for wording.Left. EndMillis is
-	// the time of the end, or 0 if that is unknown.
-	End       wording.End
-	EndOp     crdt.OpID
+	// End is the reason why changes no longer reach the counterpart, or zero if they still do.
+	End wording.End
+	// EndOp is the op that has reported the end. It is zero if the counterpart's site has left the pact.
+	EndOp crdt.OpID
+	// EndMillis is the time of the end, or 0 if that time is unknown.
 	EndMillis int64
 }
 
-// Counterparts returns the counterparts of a system's linked record, ordered by site and system. A follower gets only the one
-// that it follows, because the others may be other customers' tickets.
+// Counterparts returns the counterparts of a system's linked record, ordered by site and system.
+//
+// A follower is an additional local record that receives only the status and some comments of a shared record. It gets only the
+// counterpart that it follows, because the other counterparts may be other customers' tickets.
 func Counterparts(t *txn.Txn, system string, sh *shadow.Record) (all []Counterpart, err error) {
 	p := t.PactOf(system)
 	key := plan.RegisterKey(p, sh.Shared(), "")
@@ -40,6 +43,8 @@ func Counterparts(t *txn.Txn, system string, sh *shadow.Record) (all []Counterpa
 	for _, link := range links {
 		c := Counterpart{}
 		c.Site, c.System, _ = link.LinkOf()
+		// The record's own links do not count. Those include its links in the system's peers, the other projects of the same
+		// binding.
 		isOwn := c.Site == t.Config.Site && (c.System == system || slices.Contains(t.Config.Systems[system].Peers, c.System))
 		if isOwn || sh.IsFollower() && !plan.FollowsSystem(sh, c.Site, c.System) || bySite[c.Site] == maxCounterparts {
 			continue
@@ -53,7 +58,8 @@ func Counterparts(t *txn.Txn, system string, sh *shadow.Record) (all []Counterpa
 		}
 		all = append(all, c)
 	}
-	// A record that has moved between two projects of one binding keeps a link in each.
+	// A record that has moved between two projects of one binding keeps a link in each project. Leave out the link without a
+	// number.
 	return slices.DeleteFunc(slices.Clone(all), func(c Counterpart) bool {
 		return c.Number == "" && slices.ContainsFunc(all, func(other Counterpart) bool {
 			return other.Number != "" && other.Site == c.Site && model.SameBinding(other.System, c.System)
@@ -61,7 +67,8 @@ func Counterparts(t *txn.Txn, system string, sh *shadow.Record) (all []Counterpa
 	}), nil
 }
 
-// describeCounterpart fills in c from the registers that its system has written in key's record.
+// describeCounterpart fills in the ticket and the end of c, from the number, link and absence registers that c's system has
+// written in key's record.
 func describeCounterpart(t *txn.Txn, key crdt.Key, c *Counterpart) error {
 	var r [3]crdt.Register
 	for i, f := range []crdt.Field{crdt.NumberField(c.Site, c.System), crdt.LinkField(c.Site, c.System), crdt.AbsenceField(c.Site, c.System)} {
@@ -95,7 +102,7 @@ func describeCounterpart(t *txn.Txn, key crdt.Key, c *Counterpart) error {
 	return nil
 }
 
-// Tickets returns the names of counterparts.
+// Tickets returns the tickets of the counterparts, without duplicates.
 func Tickets(all []Counterpart) (tickets []wording.Ticket) {
 	for i := range all {
 		if !slices.Contains(tickets, all[i].Ticket) {

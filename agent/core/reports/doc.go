@@ -5,10 +5,9 @@
 //
 // # Copies
 //
-// The package reads what a system tells other sites about its copy of a record: the
-// number and URL that users see, the redacted texts that it keeps, and the changes that it has not applied.
-// The stages emit the first two, and package feed calls
-// [IndexNumber] and [ReceiveKept] for the registers of the feed. The other functions are queries.
+// A system tells other sites three things about its copy of a record: the number and URL that users see, the redacted texts
+// that the copy still has, and the changes that the system has not applied. The stages emit the numbers and the reports of
+// redacted texts. When those registers arrive, package feed calls [IndexNumber] and [ReceiveKept]. The other functions are queries.
 //
 // # Attestations
 //
@@ -17,10 +16,11 @@
 //
 // The feed omits overwritten versions, so a gap in sequence numbers proves nothing. Agents compare
 // states instead. Some time after its local feed has changed, an agent that has read the feed to its end
-// emits an attestation: a signed op with a summary of each bucket of the local feed. The attestation follows in the feed
-// everything that it summarizes. A receiver that has read the feed to its end must therefore have at
-// least that state, and exactly that state in each bucket for which it has received nothing newer
-// than the attestation.
+// emits an attestation. That is a signed op with a hash of each bucket, a fixed share of the pact's records.
+//
+// In the feed, an attestation comes after all the ops that it covers. A receiver that has read the feed to its end must
+// therefore have at least the attested state. It must have exactly that state in each bucket for which it has received
+// nothing newer than the attestation.
 //
 // An agent also checks the hub by itself: the feed must reflect the ops that the hub acknowledged,
 // and must reach every offset that the hub has reported.
@@ -28,7 +28,7 @@
 // Each finding is an [Alarm], which lasts until a later check passes. Syncing continues meanwhile.
 //
 // Equal local feeds do not prove that the systems agree. An attestation therefore also carries an encrypted
-// [Summary] of its author's systems, which the driver passes to [PublishAttestation], and partners get from [List].
+// [Summary] of its author's systems. The driver passes the summary to [PublishAttestation], and partners get it from [List].
 //
 // The package owns the tables AttestationStates, PartnerAttestations and LostOps.
 package reports

@@ -12,12 +12,15 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// A redacted description syncs as an edit, but most systems keep the earlier text in a history or a
-// first message. Such a system lists the field in its crdt.HeldField, under stages.KeptPrefix, with the version
-// that concealed the text. It and that version's author then have a hold, named after the register.
+// This file warns a site when text that it has redacted survives at a partner. Suppose that a user removes a password from a
+// ticket's description. The redaction syncs as an edit, but most systems keep the earlier text in a history or a first message.
+//
+// Such a system reports the field in its crdt.HeldField, under stages.KeptPrefix, with the version that removed the text. Both
+// the reporting system and the site that wrote that version then have a hold, which is named after the report's register.
 
-// ReceiveKept opens or closes the holds for the [crdt.HeldField] r of a record, in the systems of the site
-// whose redaction it names. A report is untrusted, so it is only compared with the pact's fields.
+// ReceiveKept handles r, another system's [crdt.HeldField] of a record. If r reports that the system keeps text which this site
+// has redacted, ReceiveKept opens a hold in each local system that is linked to the record. Otherwise it closes those holds. The
+// report is untrusted, so it is only searched for the names of the pact's fields.
 func ReceiveKept(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 	key := r.Op.Key
 	site, remote, _ := key.Field.HeldOf()
@@ -33,7 +36,8 @@ func ReceiveKept(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 	for _, system := range t.SystemsForKey(key) {
 		sh, err := t.LoadShadow(system, key.Record)
 		switch {
-		case err != nil, site == t.Config.Site && system == remote: // UpdateKept owns that hold
+		// The reporting system has its own hold under this name, which the stages open and close.
+		case err != nil, site == t.Config.Site && system == remote:
 		case sh == nil || len(names) == 0:
 			err = waits.CloseHold(t, system, key.Record, key.Field)
 		default:

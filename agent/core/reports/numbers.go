@@ -16,21 +16,23 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// Each system publishes the number under which its users know a shared record, such as OPS-12, and the record's URL. This file
+// reads those numbers from the local feed, and finds records by their number.
+
 // Number is the number and URL that a shared record has in one system.
 type Number struct {
 	Record      crdt.RecordID
 	Site        crdt.Site
 	System      string
 	Number, URL string
-	Title       string // see model.Number
+	Title       string // the title of the system, for a ticket; see model.Number
 }
 
 // ErrFeedBehind means that the agent has not yet received everything that the hub has.
 var ErrFeedBehind = errors.New("not all records have arrived from the hub yet")
 
-// Numbers returns the numbers that systems have published in a pact. It reads the whole
-// local feed, and fails with [ErrFeedBehind] until the feed has been read to its head once, and
-// while a number waits for its encryption key.
+// Numbers returns the numbers that systems have published in a pact. It reads the whole local feed. It fails with [ErrFeedBehind]
+// until the feed has been read to its head once, and also while a number waits for its encryption key.
 func Numbers(tx store.Tx, keys *keyring.Keyring, p *pact.Pact) ([]Number, error) {
 	feed, err := localfeed.GetFeed(tx, p.Name)
 	if err != nil {
@@ -45,7 +47,9 @@ func Numbers(tx store.Tx, keys *keyring.Keyring, p *pact.Pact) ([]Number, error)
 			return nil
 		}
 		if _, _, ok := r.Op.Key.Field.NumberOf(); ok && keys.LacksKey(&r.Op) {
-			if keys.IsWithheld(&r.Op) { // the key comes only if the record is still shared
+			// This site joined after the number was sealed. It gets the number's key only if the record is still shared, so any
+			// other number is skipped.
+			if keys.IsWithheld(&r.Op) {
 				if waits, err := localfeed.AwaitsDisclosure(tx, r.Op.Key); err != nil || !waits {
 					return err
 				}
@@ -89,8 +93,8 @@ func IndexNumber(t *txn.Txn, r *crdt.Register) error {
 	return localfeed.IndexNumber(t.Tx, r.Op.Key, number)
 }
 
-// ByNumber returns the records of a pact for which another agent has published a number. It compares
-// numbers in the form of [shadow.NormalizeNumber].
+// ByNumber returns the records of a pact for which another agent has published the given number. It compares numbers in the form
+// of [shadow.NormalizeNumber].
 func ByNumber(tx store.Tx, keys *keyring.Keyring, pactName crdt.Pact, number string) ([]crdt.Key, error) {
 	if number = shadow.NormalizeNumber(number); len(number) > shadow.NumberBytesMax {
 		return nil, nil
@@ -105,6 +109,7 @@ func ByNumber(tx store.Tx, keys *keyring.Keyring, pactName crdt.Pact, number str
 	})
 }
 
+// numberIn returns the number in r. The boolean is false if r is not a number register, or has no number that can be read.
 func numberIn(keys *keyring.Keyring, r *crdt.Register) (Number, bool) {
 	site, system, ok := r.Op.Key.Field.NumberOf()
 	if !ok {
@@ -114,8 +119,8 @@ func numberIn(keys *keyring.Keyring, r *crdt.Register) (Number, bool) {
 	return Number{Record: r.Op.Key.Record, Site: site, System: system, Number: n.Number, URL: n.URL, Title: n.Title}, ok
 }
 
-// Ticket names the record for the users of the agent's site. It reports false if the number is not safe to show, and leaves out
-// such a URL.
+// Ticket returns the record's name and link as they are shown to the users of the agent's site. The boolean is false if the
+// number is not safe to show. A URL that is not safe to show is left out.
 func (n Number) Ticket(c *model.Config) (wording.Ticket, bool) {
 	t := c.TicketOf(n.Site, n.System, model.Number{Number: n.Number, URL: n.URL, Title: n.Title})
 	return t, t.Number != ""

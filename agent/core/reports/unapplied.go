@@ -22,6 +22,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file finds the changes that a system has received and not applied, such as a partner's priority that the system refuses.
+// The agent lists them in the summary of its attestation, so that the sender can tell its users. The search starts in Unapplied.
+
 // These limit the rows that Unapplied reads for one system.
 const (
 	maxHoldsRead = 20_000
@@ -34,7 +37,7 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 	all, err := waits.HoldsOfRecord(tx, system, sh.ID)
 	var held []model.Hold
 	for _, h := range all {
-		// If the shadow has the version, the value arrived, and the hold is about a later change by an automation.
+		// If the shadow has the held version, the value has arrived, and the hold is about a later change by an automation.
 		if _, known := p.Field(h.Field); known && h.IsUnapplied() && plan.KindOf(p, h.Field).Versioned() && sh.Field(h.Field).Version.ID != h.Version {
 			held = append(held, h)
 		}
@@ -42,9 +45,9 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 	return held, err
 }
 
-// Unapplied returns the changes of other agents that a system has received and not applied, for the agent's
-// summary. It compares the local feed with the shadows of the records that have a hold or pending work. A change
-// without a hold has no time. more means that some of those records were left out.
+// Unapplied returns the changes of other agents that a system has received and not applied, for the agent's summary. It compares
+// the local feed with the shadows of the records that have a hold or pending work. A change without a hold has no SinceMillis.
+// more is true if a limit has left out some of those records.
 func Unapplied(t *txn.Txn, system string) (all []Change, more bool, err error) {
 	held, moreHeld, err := heldRecords(t, system)
 	if err != nil {
@@ -76,8 +79,9 @@ func Unapplied(t *txn.Txn, system string) (all []Change, more bool, err error) {
 	return all, moreHeld || moreQueued || moreUndecided, nil
 }
 
-// undecidedCreates returns the creates that wait for an operator's decision about existing records. Only one side is asked, so the
-// other side learns from these why its records do not arrive.
+// undecidedCreates returns the creates that wait for an operator's decision about existing records. Only one side is asked for
+// that decision. These changes tell the other side why its records do not arrive. more is true if there are more than MaxChanges
+// creates.
 func undecidedCreates(t *txn.Txn, system string) (all []Change, more bool, err error) {
 	h, asks, err := links.DecisionHold(t, system)
 	if err != nil || !asks || h.Quiet {
@@ -100,8 +104,9 @@ func undecidedCreates(t *txn.Txn, system string) (all []Change, more bool, err e
 	return all, len(all) == MaxChanges && len(ids) > MaxChanges, nil
 }
 
-// OldestAndNewest returns at most MaxChanges elements, sorted by time. The oldest show how long a fault has
-// lasted, and the newest are those about which a sender's users have not been told yet.
+// OldestAndNewest sorts all by time, and returns at most MaxChanges elements: the oldest half and the newest half. The oldest
+// changes show how long a fault has lasted. The newest changes are kept because the sender's users have not been told about them
+// yet. more is true if elements were left out.
 func OldestAndNewest[T any](all []T, millis func(T) int64) (kept []T, more bool) {
 	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(millis(a), millis(b)) })
 	if len(all) <= MaxChanges {
@@ -110,7 +115,8 @@ func OldestAndNewest[T any](all []T, millis func(T) int64) (kept []T, more bool)
 	return slices.Delete(all, MaxChanges/2, len(all)-MaxChanges/2), true
 }
 
-// heldRecords returns the records that have a hold, or whose entries have.
+// heldRecords returns the records that have a hold with a reportable reason. For the hold of an entry, it also returns the
+// entry's parent. more is true if a limit has left out some holds.
 func heldRecords(t *txn.Txn, system string) (ids []crdt.RecordID, more bool, err error) {
 	type held struct {
 		record      crdt.RecordID
@@ -144,7 +150,8 @@ func heldRecords(t *txn.Txn, system string) (ids []crdt.RecordID, more bool, err
 	return ids, more || read > maxHoldsRead, nil
 }
 
-// queuedRecords returns the shared records that have an open write, or that wait in a system's queue.
+// queuedRecords returns the shared records that have an open write, or that wait in a system's queue. more is true if a limit has
+// left out some records.
 func queuedRecords(t *txn.Txn, system string) (ids []crdt.RecordID, more bool, err error) {
 	open, err := intents.List(t.Tx, system)
 	if err != nil {
@@ -157,8 +164,8 @@ func queuedRecords(t *txn.Txn, system string) (ids []crdt.RecordID, more bool, e
 	return append(ids, waiting...), more, err
 }
 
-// reasonOf returns what a hold means for the sender of a change that it blocks, or 0 if that is not reported.
-// Most quiet holds are part of ordinary syncing.
+// reasonOf returns the reason that the sender of a change is given if the hold h blocks the change. It returns 0 if the hold is
+// not reported. Most quiet holds are not, because they are part of ordinary syncing.
 func reasonOf(h *model.Hold) Reason {
 	_, braked := h.Brake()
 	switch {
@@ -176,7 +183,8 @@ func reasonOf(h *model.Hold) Reason {
 	return ReasonHeld
 }
 
-// workReason returns the reason for the changes of a record that have no hold, or 0 if it has no pending work.
+// workReason returns the reason for those changes of a record that no hold explains: the record is queued, or its writes are
+// failing. It returns 0 if the record has no pending work.
 func workReason(t *txn.Txn, system string, id crdt.RecordID) (Reason, error) {
 	sh, linked, err := localfeed.Shadow(t.Tx, system, id)
 	if err != nil {
@@ -199,8 +207,8 @@ func workReason(t *txn.Txn, system string, id crdt.RecordID) (Reason, error) {
 	return ReasonQueued, nil
 }
 
-// RefusedOwn returns the changes that this agent has read in another of its systems, and that the given system has refused.
-// They are those of one record, or of all for the zero ID.
+// RefusedOwn returns the changes that this agent has read in another of its systems, and that the given system has refused. The
+// argument only limits the result to one record. If it is zero, the result covers all held records.
 func RefusedOwn(t *txn.Txn, system string, only crdt.RecordID) (refused []Change, err error) {
 	ids := []crdt.RecordID{only}
 	if only.IsZero() {
@@ -218,7 +226,8 @@ func RefusedOwn(t *txn.Txn, system string, only crdt.RecordID) (refused []Change
 	return refused, nil
 }
 
-// unappliedOf returns the unapplied changes of one record: those of this agent if own is set, and otherwise those of others.
+// unappliedOf returns the changes of one record that a system has not applied. If own is true, it returns the changes that this
+// agent has emitted. Otherwise it returns the changes of other agents.
 func unappliedOf(t *txn.Txn, system string, id crdt.RecordID, own bool) (changes []Change, err error) {
 	keys, err := outdatedRegisters(t, system, id)
 	if err != nil {
@@ -254,8 +263,8 @@ func unappliedOf(t *txn.Txn, system string, id crdt.RecordID, own bool) (changes
 	return changes, nil
 }
 
-// setHoldReason sets the reason and the time of c from the hold of its register, its entry or its record, and reports
-// whether there is one.
+// setHoldReason sets the reason and the time of c from a hold, and reports whether it has found a hold. It looks at the hold of
+// the register key first, then at the holds of the register's field, of its entry, and of the record id.
 func setHoldReason(t *txn.Txn, system string, key crdt.Key, id crdt.RecordID, c *Change) (bool, error) {
 	for _, at := range []crdt.Key{key, key.Sibling(c.Field), key.Sibling(""), {Record: id}} {
 		h, held, err := waits.LoadHold(t, system, at.Record, at.Field)
@@ -275,8 +284,8 @@ func setHoldReason(t *txn.Txn, system string, key crdt.Key, id crdt.RecordID, c 
 	return false, nil
 }
 
-// outdatedRegisters returns the registers of a record and of its entries whose versions a system should have and
-// does not. For a record that is to be created or deleted, that is only its lifecycle.
+// outdatedRegisters returns the registers of a record and of its entries whose current versions a system should have, but lacks.
+// For a record that is yet to be created or deleted, it returns only the lifecycle register.
 func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key, error) {
 	rc := record.NewContext(t, system)
 	lifeKey := plan.RegisterKey(rc.Pact, id, crdt.FieldLifecycle)
@@ -300,7 +309,7 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 		}
 		return []crdt.Key{lifeKey}, nil
 	case sh.State() != shadow.Synced:
-		return nil, nil // it has stopped syncing, for a reason that is this site's own business
+		return nil, nil // the record has stopped syncing, for a reason that is this site's own business
 	}
 	report, err := t.DesiredRegister(lifeKey.Sibling(crdt.AbsenceField(t.Config.Site, system)))
 	if _, ended := model.ParseEnding(t.Open(&report.Op)); err != nil || ended {
@@ -315,6 +324,8 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 	return keys, err
 }
 
+// outdatedFields returns the registers of the fields that the system receives, and whose current versions are not in the shadow
+// of rc.
 func outdatedFields(t *txn.Txn, rc *plan.Context) (keys []crdt.Key, err error) {
 	registers, err := localfeed.OfRecord(t.Tx, rc.Key(""))
 	if err != nil {
@@ -328,12 +339,13 @@ func outdatedFields(t *txn.Txn, rc *plan.Context) (keys []crdt.Key, err error) {
 		}
 		synced, observed := rc.Shadow.Fields.Lookup(op.Key.Field)
 		outdated := synced.Version.ID != op.ID()
-		if field.Type == pact.TypeCounter { // its shadow has a total and no versions, so only a hold tells
+		// A counter's shadow has a total and no versions, so only a hold shows that the counter is outdated.
+		if field.Type == pact.TypeCounter {
 			if _, outdated, err = waits.LoadHold(t, rc.System, rc.Shadow.ID, field.Name); err != nil {
 				return nil, err
 			}
 		} else if v, readable := txn.ReadableValue(t, rc.Pact, &registers[i]); !observed && (!readable || v.IsNull()) {
-			outdated = false // such as a label that was removed before it arrived
+			outdated = false // there is nothing to write, as for a label that was removed before it arrived
 		}
 		if outdated {
 			keys = append(keys, op.Key)
