@@ -14,11 +14,12 @@ import (
 // transaction.
 const resolveBrakeBatch = 64
 
-// HandleResolveBrake releases or discards one batch of a brake's holds. After the last batch it
-// resets the brake. An unsubscribe is always released.
+// HandleResolveBrake releases or discards one batch of a brake's holds. After the last batch it resets the brake. An incoming
+// unsubscribe, such as a contact's opt-out from e-mail, is always released.
 //
-// A guard may still be reading its statement. A release then covers the remaining rows too. After a discard, the guard
-// holds them for another decision.
+// A guard is a brake that has stopped one statement in a table, such as an UPDATE of most rows. The agent may still be reading
+// the rows of that statement. A release then covers the remaining rows too. After a discard, the guard holds the remaining rows
+// for another decision.
 func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	if !e.Discard && e.After == nil {
 		if err := waits.ApproveStatement(t, e.System, e.Kind); err != nil {
@@ -29,14 +30,19 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	if err != nil {
 		return err
 	}
-	if !e.Discard && guard == waits.GuardStopping { // another statement has engaged it since the first batch
+	// The first batch has approved the guard's statement. If the guard is stopping rows again, another statement has engaged it
+	// since, and the operator has not reviewed that statement.
+	if !e.Discard && guard == waits.GuardStopping {
 		t.AddEffect(effect.ResolveBrakeResult{})
 		return nil
 	}
 	var held []model.Hold
 	collect := store.Collect(&held, resolveBrakeBatch)
 	err = waits.EachHold(t.Tx, e.System, e.After, func(h model.Hold) error {
-		if h.Code != e.Kind.Code() || h.Quiet && e.Kind == model.BrakeRestored || e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis {
+		// The holds for a restored table are quiet while the table is still being compared.
+		undecided := h.Quiet && e.Kind == model.BrakeRestored
+		openedAfterReview := e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis
+		if h.Code != e.Kind.Code() || undecided || openedAfterReview {
 			return nil
 		}
 		return collect(h)
@@ -77,6 +83,7 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	return nil
 }
 
+// isIncomingUnsubscribe reports whether h holds a received unsubscribe, which is a value that wins over every concurrent edit.
 func isIncomingUnsubscribe(t *txn.Txn, h *model.Hold) (bool, error) {
 	key := plan.RegisterKey(t.PactOf(h.System), h.Record, h.Field)
 	if h.Outgoing {

@@ -23,9 +23,14 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 )
 
+// This file handles an operator's three answers to an item of the console's inbox. To acknowledge a hold is to stop its alert. To
+// skip a hold is to go without the held change. To release a hold is to retry the change. A few holds ask a question, and the
+// operator answers with a choice.
+
 const fieldBusyMessage = "the hub has not confirmed the current value of the field yet; try again shortly"
 
-// HandleResolveHold acknowledges or skips a hold.
+// HandleResolveHold acknowledges or skips a hold, or applies the operator's choice if the hold asks a question. Skipping a
+// conflict gives up the local edit that lost.
 func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 	h, ok, err := waits.LoadHold(t, e.System, e.Record, e.Field)
 	switch {
@@ -64,7 +69,8 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 	return resolveHold(t, &h, e)
 }
 
-// choose answers the question of a hold.
+// choose applies the operator's answer to the question of a hold. The answer either picks the side that wins for one record, or
+// says what to do with a system's existing records.
 func choose(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) (r effect.CommandResult, err error) {
 	switch {
 	case t.PactOf(h.System) == nil:
@@ -81,7 +87,8 @@ func choose(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) (r effect.Com
 	return r, err
 }
 
-// approve closes the hold of an unlinked record, and queues the item that may now pass it.
+// approve stores the operator's approval for the hold of an unlinked record, and closes the hold. It queues the work item it,
+// whose next attempt will find the approval.
 func approve(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand, it model.Item) error {
 	approval := model.Decision{Kind: model.Approved, Code: h.Code, Version: h.Version, AtMillis: t.Now, Choice: e.Choice, By: e.By}
 	if err := waits.Decide(t, h.System, h.Record, approval); err != nil {
@@ -104,16 +111,27 @@ func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 		}
 	}
 	kind, _ := h.Brake()
-	ofEntry := h.Field != "" && (kind == model.BrakeDeleteOut || kind == model.BrakeRestored) // only the hold keeps the deletion of an entry from being sent
+	// ofEntry is true if a brake holds the deletion of an entry, such as a comment. That hold must stay open, because only the
+	// hold keeps the deletion from being sent.
+	ofEntry := h.Field != "" && (kind == model.BrakeDeleteOut || kind == model.BrakeRestored)
+	// holdsLocalDelete reports whether h keeps the deletion of a whole local record from being sent.
+	holdsLocalDelete := func() bool {
+		braked := kind == model.BrakeDeleteOut && !ofEntry
+		return braked || h.Code == model.CodeDeletedHere && t.Config.Systems[h.System].KeepsDeletes
+	}
 	switch {
-	case e.Skip && h.Code == model.CodeDeletedHere && !h.Outgoing: // it was deleted between two syncs
+	// The local record was deleted after an earlier sync had ended, and before this sync began.
+	case e.Skip && h.Code == model.CodeDeletedHere && !h.Outgoing:
 		return approve(t, h, e, model.RecordItem(h.Record))
-	case e.Skip && (kind == model.BrakeDeleteOut && !ofEntry || h.Code == model.CodeDeletedHere && t.Config.Systems[h.System].KeepsDeletes):
+	case e.Skip && holdsLocalDelete():
 		return pipeline.Run(t, h.System, h.Record, func(p *plan.FieldPlanner) { lifecycle.SkipLocalDelete(p.Planner, h) })
 	case e.Skip && (kind == model.BrakeDeleteIn || h.KeepsDeletedRecord()):
 		return pipeline.Run(t, h.System, h.Record, func(p *plan.FieldPlanner) { lifecycle.KeepLocalRecord(p.Planner) })
 	}
-	if !e.Skip || !h.Outgoing || h.Version.IsZero() || ofEntry {
+	// Skipping an edit that the hub has refused just closes its hold. No decision need be stored, because the shadow already has
+	// the refused value, so the edit is not captured again.
+	skipsRefusedOp := e.Skip && h.Outgoing && !h.Version.IsZero() && !ofEntry
+	if !skipsRefusedOp {
 		d := model.Decision{Field: h.Field, Kind: model.Acknowledged, AtMillis: t.Now, By: e.By, Reason: e.Reason, Code: h.Code, Version: h.Version}
 		if e.Skip {
 			d.Kind = model.Skipped
@@ -121,11 +139,12 @@ func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 		if err := waits.Decide(t, h.System, h.Record, d); err != nil {
 			return err
 		}
-	} else if err := waits.CloseHold(t, h.System, h.Record, h.Field); err != nil { // the shadow already has the value that the hub refused
+	} else if err := waits.CloseHold(t, h.System, h.Record, h.Field); err != nil {
 		return err
 	}
 	record := h.Record
-	if h.IsRefusal() { // later comments may wait for this one
+	// If the system has refused a comment, later comments of the same ticket may be waiting for it, so the ticket is queued.
+	if h.IsRefusal() {
 		record = h.Refusal.Parent
 	}
 	if !e.Skip || !h.Outgoing && record == h.Record {
@@ -143,20 +162,23 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	if h.IsDropReport() { // there is no change to retry
 		return waits.CloseHold(t, e.System, e.Record, e.Field)
 	}
-	// Some holds stay open below. They alert again if they were acknowledged.
+	// Forget the operator's earlier decision. Some holds stay open below, and then alert again even if they were acknowledged.
 	if err := waits.Decide(t, e.System, e.Record, model.Decision{Field: e.Field}); err != nil {
 		return err
 	}
-	if links.IsAbsence(h.Field) { // only the other site can end it
+	// The hold reports that another system no longer has the record. Only that system's site can end the absence.
+	if links.IsAbsence(h.Field) {
 		return links.UpdateAbsenceHold(t, e.System, e.Record, e.Field)
 	}
 	if h.Code == model.CodeExisting {
 		return links.RecheckExisting(t, e.System)
 	}
-	if h.Code == model.CodeEntryKeptElsewhere { // likewise
+	// Another system still has text that was withdrawn here. Only that system's site can end this hold.
+	if h.Code == model.CodeEntryKeptElsewhere {
 		return nil
 	}
-	if h.Code == model.CodeEntryNotRemoved && h.Field != "" { // only a read that shows no earlier text ends it
+	// The local record still has withdrawn text. The hold ends only when a read no longer shows that text.
+	if h.Code == model.CodeEntryNotRemoved && h.Field != "" {
 		return waits.EnqueueKey(t, e.System, h.Key)
 	}
 	if err := waits.CloseForRetry(t, &h); err != nil {
@@ -173,12 +195,14 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 		return err
 	}
 	switch {
-	case h.IsConflict(), // the edit was already emitted, and lost
+	// The edit behind a conflict was already emitted and has lost, so it must not be captured again.
+	case h.IsConflict(),
 		sh == nil && h.Key != "":
 		return waits.EnqueueKey(t, e.System, h.Key)
 	case sh == nil:
 		return waits.EnqueueRecord(t, e.System, e.Record)
 	}
+	// By releasing the hold, the operator declares that the key still names the same record.
 	if h.Code == model.CodeKeyReused {
 		sh.KeySpace = ""
 		t.MarkShadowDirty(e.System, sh)

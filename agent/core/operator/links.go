@@ -25,7 +25,15 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// HandleLink links or unlinks a shared record and a local one.
+// This file handles the commands that decide which local record belongs to which shared record: link, unlink, pair, exclude and
+// share.
+//
+// A shared record has one ordinary link in a system, but may also have followers there. A follower is a further local record that
+// receives only the shared record's status and some of its comments, like a second customer's ticket about the same bug. A
+// follower's shadow is stored under a placeholder ID.
+
+// HandleLink links a local record to a shared record, or unlinks the two if e.Unlink is set. If e.Follow is set, the local record
+// becomes a follower.
 func HandleLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err error) {
 	p := t.PactOf(e.System)
 	if p == nil {
@@ -86,7 +94,8 @@ func HandleLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err er
 // maxFollowers limits the followers of a record in one system, because one step enqueues them all.
 const maxFollowers = 500
 
-// checkFollower refuses a follower of a record that will not change any more, or has too many.
+// checkFollower refuses a new follower if the shared record was merged, and so will not change any more, or if it already has
+// maxFollowers followers. Otherwise it returns the zero result.
 func checkFollower(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err error) {
 	p := t.PactOf(e.System)
 	if target, _, err := t.MergeTargetOf(p, e.Record); err != nil {
@@ -101,7 +110,8 @@ func checkFollower(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err
 	return r, err
 }
 
-// makeLink links e.Key to id, which is e.Record or the placeholder of a follower.
+// makeLink links e.Key to id, which is e.Record or the placeholder of a follower. A record with an ordinary link is made exempt:
+// it syncs even if it does not match the binding.
 func makeLink(t *txn.Txn, e event.LinkCommand, id crdt.RecordID) error {
 	sh, err := links.Link(t, e.System, id, e.Key, t.Self.Generation)
 	if err != nil {
@@ -140,14 +150,17 @@ func makeLink(t *txn.Txn, e event.LinkCommand, id crdt.RecordID) error {
 	return waits.EnqueueKey(t, e.System, e.Key)
 }
 
-// keepOwnTexts replaces the initial sync of a new shadow as event.LinkCommand.Local describes. The newer ticket
-// would otherwise overwrite the title, the description and the status of a bug.
+// keepOwnTexts prepares the new shadow sh for a link between two records that are not copies of each other, such as a ticket and
+// an existing bug. It fills the shadow from e.Local, so that no initial sync takes place. Each side then keeps its texts until
+// they are edited, and the pact decides the other single values. In an initial sync, the newer ticket would overwrite the title,
+// the description and the status of the bug.
 func keepOwnTexts(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) error {
 	p, b := t.PactOf(e.System), t.BindingOf(e.System)
 	for _, f := range b.Fields() {
 		field, known := p.Field(f)
 		observed, complete := model.TupleOf(e.Local, b.Locals(f))
-		if !known || !complete || field.Type.IsSet() || field.Type == pact.TypeCounter || b.UsesNumberOrURL(f) {
+		isSingleValue := known && !field.Type.IsSet() && field.Type != pact.TypeCounter
+		if !isSingleValue || !complete || b.UsesNumberOrURL(f) {
 			continue
 		}
 		r, err := t.DesiredRegister(plan.RegisterKey(p, sh.ID, f))
@@ -169,7 +182,8 @@ func keepOwnTexts(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) error {
 	return nil
 }
 
-// applyUnlink unlinks a record from its local record.
+// applyUnlink unlinks a shared record from its local record. sh is the link's shadow, or nil if there is no link. For a ticket
+// that is not a follower, the other sites are told that the link has ended.
 func applyUnlink(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) (r effect.CommandResult, err error) {
 	if sh == nil || e.Key != "" && sh.Key != e.Key {
 		return effect.Refuse(effect.RefusedNotLinked, "the two records are not linked"), nil
@@ -197,8 +211,8 @@ func applyUnlink(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) (r effect.C
 	return r, scan.RecheckKey(t, e.System, key)
 }
 
-// HandlePair links two records like HandleLink, and sets the cutoff that excludes their existing
-// entries from syncing.
+// HandlePair links two records that another tool has kept in sync. It works like HandleLink, but also sets a cutoff, which
+// excludes the existing comments, worklogs and attachments from syncing, because the other tool has copied them already.
 func HandlePair(t *txn.Txn, e event.PairCommand) error {
 	if e.OtherSystem != "" {
 		return adoptPair(t, e)
@@ -213,12 +227,15 @@ func HandlePair(t *txn.Txn, e event.PairCommand) error {
 	}
 	if _, paused, err := scan.GetPause(t.Tx, e.System); err != nil {
 		return err
-	} else if paused { // the operator links all copies before resuming
+	} else if paused {
+		// The operator links all copies before resuming the system, so the records that are left unlinked are to be copied.
 		if err := links.CopyUnlinked(t, e.System); err != nil {
 			return err
 		}
 	}
-	if e.Follow != "" { // only an agent makes followers, so its copies of entries can be recognized
+	// A follower needs no cutoff. Only an agent makes followers, so the entries that were copied to the follower can be
+	// recognized.
+	if e.Follow != "" {
 		return pipeline.RunWithEntries(t, e.System, links.FollowerID(t, e.System, e.Key, e.Record), func(p *entries.Planner) {
 			entries.Adopt(p, &shadow.Former{EndedMillis: t.Now})
 		})
@@ -228,7 +245,10 @@ func HandlePair(t *txn.Txn, e event.PairCommand) error {
 	})
 }
 
-// adoptPair gives two unlinked records of this agent a former link, which their next reads adopt.
+// adoptPair pairs two local records that are both in systems of this agent, and that are both unlinked. It stores a former link
+// for each record, as if an earlier sync had linked the two. The next read of each record adopts that link.
+//
+// Former links are stored under the system's Lineage, which identifies the system's place in a sync.
 func adoptPair(t *txn.Txn, e event.PairCommand) error {
 	sides := [2]struct {
 		system string
@@ -254,7 +274,7 @@ func adoptPair(t *txn.Txn, e event.PairCommand) error {
 		} else if paired, err := t.Config.Systems[side.system].Lineage.ByKey(side.key).Load(t.Tx); err != nil {
 			return err
 		} else if e.Follow != "" && paired.Record == e.Record && paired.State == shadow.FormerSynced {
-			continue // its own pair has set the cutoff
+			continue // the followed record was paired earlier, and keeps the cutoff of that pairing
 		}
 		if err := t.Config.Systems[side.system].Lineage.Put(t.Tx, side.key, f); err != nil {
 			return err
@@ -270,7 +290,7 @@ func adoptPair(t *txn.Txn, e event.PairCommand) error {
 	return waits.EnqueueKey(t, e.OtherSystem, e.OtherKey)
 }
 
-// HandleExclude marks a local record as unlinked, so that it is not shared.
+// HandleExclude marks a local record as unlinked, so that it is not shared. It does nothing to a record that is linked.
 func HandleExclude(t *txn.Txn, e event.ExcludeCommand) error {
 	if t.PactOf(e.System) == nil {
 		t.AddEffect(effect.RefuseUnknownSystem())
@@ -298,6 +318,8 @@ func HandleExclude(t *txn.Txn, e event.ExcludeCommand) error {
 	if err != nil {
 		return err
 	}
+	// The mark goes into the link register of e.Record. If there is no such record, or its register is in use, a placeholder
+	// record takes the mark.
 	if e.Record.IsZero() || sh != nil || in != nil {
 		e.Record = links.UnlinkMarkerID(t, e.System, e.Key)
 	}
@@ -328,7 +350,8 @@ func HandleSyncRequested(t *txn.Txn, e event.SyncRequested) error {
 	return waits.EnqueueNamed(t, e.System, e.Key, "", model.CauseOther)
 }
 
-// shareAgain lets a local record be shared although it was unlinked. If it is synced, a copy that was deleted is replaced.
+// shareAgain lets a local record be shared although it was unlinked. If the record is linked and syncing instead, shareAgain asks
+// the other systems to replace their copies if those were deleted.
 func shareAgain(t *txn.Txn, system string, key connectors.Key) error {
 	sh, err := t.ShadowByKey(system, key)
 	switch {
@@ -342,7 +365,8 @@ func shareAgain(t *txn.Txn, system string, key connectors.Key) error {
 	return links.RenewSharing(t, system, sh)
 }
 
-// otherAgent returns the result of [lifecycle.OtherAgent].
+// otherAgent returns a message for the operator if the record must not be linked, because another agent of this site uses the
+// same system name. Otherwise it returns "". See [lifecycle.OtherAgent].
 func otherAgent(t *txn.Txn, system string, id crdt.RecordID) (message string, err error) {
 	err = pipeline.Run(t, system, id, func(p *plan.FieldPlanner) { message = lifecycle.OtherAgent(p.Planner, id) })
 	return message, err

@@ -14,7 +14,8 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// HandleMerge merges two shared records, or undoes their merge.
+// HandleMerge merges two shared records, or undoes their merge. The record with the greater ID is merged into the record with the
+// lesser ID, whatever their order in the command.
 func HandleMerge(t *txn.Txn, e event.MergeCommand) (r effect.CommandResult, err error) {
 	p, systems := t.Config.View(e.Pact, e.Type), t.SystemsFor(e.Pact, e.Type)
 	target, source := e.First, e.Second

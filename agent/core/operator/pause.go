@@ -8,13 +8,16 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 )
 
-// HandlePause pauses a system and announces the pause's notice to the other sites.
+// HandlePause pauses a system, or changes its pause. If the pause has a notice, or had a notice before, the change is announced
+// to the other sites.
 func HandlePause(t *txn.Txn, e event.PauseCommand) error {
 	p, wasPaused, err := scan.GetPause(t.Tx, e.System)
 	if err != nil {
 		return err
 	}
-	if expired := p.UntilMillis != 0 && p.UntilMillis <= t.Now; wasPaused && !expired && e.KeepOthers && p.By != e.By {
+	expired := p.UntilMillis != 0 && p.UntilMillis <= t.Now
+	pausedByOther := wasPaused && !expired && p.By != e.By
+	if pausedByOther && e.KeepOthers {
 		return nil
 	}
 	if !wasPaused {
@@ -32,7 +35,8 @@ func HandlePause(t *txn.Txn, e event.PauseCommand) error {
 	return feed.AnnouncePauses(t, e.System)
 }
 
-// ApplyInitialPauses applies Opened.Pauses. An existing pause without an end time is kept.
+// ApplyInitialPauses applies the pauses with which the agent starts (event.Opened.Pauses). An existing pause without an end time
+// is kept.
 func ApplyInitialPauses(t *txn.Txn, all []event.PauseCommand) error {
 	for _, e := range all {
 		p, wasPaused, err := scan.GetPause(t.Tx, e.System)

@@ -15,7 +15,12 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// HandleRestore emits the losing value of a conflict as a new edit, or keeps the current one.
+// This file lets an operator resolve a conflict, in which two edits of one field were concurrent and one edit lost. The operator
+// either restores the value that lost, or keeps the current value. Either way, a new op usually closes the conflict at every
+// site.
+
+// HandleRestore emits the losing value of a conflict as a new edit. With e.Keep, it keeps the current value instead. e.Op may
+// also name a local value that the agent has overwritten without having shared it.
 func HandleRestore(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, error) {
 	p := t.Config.View(e.Pact, e.Type)
 	systems := t.SystemsFor(e.Pact, e.Type)
@@ -32,7 +37,7 @@ func HandleRestore(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, er
 		return effect.CommandResult{}, err
 	case !found:
 		return effect.Refuse(effect.RefusedNoConflict, "this field has no conflict that the given op lost"), nil
-	case c.State == crdt.ConflictResolved && !e.Keep && c.Current.Op.ID() == c.Resolver.ID && haveEqualValues(t, &c.Current.Op, &c.Loser):
+	case c.State == crdt.ConflictResolved && !e.Keep && isLoserRestored(t, &c):
 		return effect.CommandResult{AlreadyDone: true, Op: c.Resolver.ID}, nil
 	case c.State == crdt.ConflictResolved:
 		return effect.Refuse(effect.RefusedResolved, "the conflict is already resolved by a later edit: "+c.Resolver.ID.String()), nil
@@ -57,8 +62,8 @@ func HandleRestore(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, er
 	if err != nil {
 		return effect.CommandResult{}, err
 	}
-	// The op names the loser as its predecessor, so it can cover the current version only by its
-	// origin. A version has an origin only once it has appeared in the feed.
+	// The new op must show that it has seen both the loser and the current version. It names the loser as its predecessor, so it
+	// can name the current version only by that version's origin. A version has an origin only once it has appeared in the feed.
 	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
 		return effect.RefuseForNow(effect.RefusedBusy, unsyncedMessage), nil
 	}
@@ -81,8 +86,13 @@ const (
 	resolvingMessage = "the conflict is already being resolved"
 )
 
-// pendingRestoreResult returns the result for a restore if an op that closes the conflict is in the
-// outbox already.
+// isLoserRestored reports whether the op that has resolved c is still the current version, and has the value that lost.
+func isLoserRestored(t *txn.Txn, c *fields.Conflict) bool {
+	return c.Current.Op.ID() == c.Resolver.ID && haveEqualValues(t, &c.Current.Op, &c.Loser)
+}
+
+// pendingRestoreResult returns the result for a restore if an op that closes the conflict is in the outbox already. If that op
+// restores the loser's value, the command is already done. Otherwise the command is refused.
 func pendingRestoreResult(t *txn.Txn, loser *crdt.Op) (effect.CommandResult, error) {
 	pending, err := outbox.Pending(t.Tx, loser.Key)
 	result := effect.Refuse(effect.RefusedResolved, resolvingMessage)
@@ -94,8 +104,9 @@ func pendingRestoreResult(t *txn.Txn, loser *crdt.Op) (effect.CommandResult, err
 	return result, err
 }
 
-// keepCurrent closes an open conflict at every site without changing the field's value. If this site cannot write
-// the op for that, it closes the conflict only here. A delete that is held because of it stays a decision of its own.
+// keepCurrent closes an open conflict at every site without changing the field's value. If this site cannot write the op that
+// closes the conflict, the conflict is closed only here. If a delete is held because of the conflict, the operator must still
+// decide about that delete separately.
 func keepCurrent(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (effect.CommandResult, error) {
 	key := c.Loser.Key
 	switch obstacle, err := fields.CheckWritable(t, p, key); {
@@ -131,8 +142,9 @@ func keepCurrent(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (effect.CommandRe
 	return effect.CommandResult{}, pipeline.Run(t, system, key.Record, func(p *plan.FieldPlanner) { plan.KeepWinner(p, c.Conflict) })
 }
 
-// systemForKeep returns the linked system that defends one of the conflict's two edits, or else any
-// linked system, or "".
+// systemForKeep returns the system in whose name the conflict is closed. It prefers a linked system that defends one of the
+// conflict's two edits, meaning that the field's conflict policy applies to that edit there. Otherwise it returns any linked
+// system, or "" if no system is linked.
 func systemForKeep(t *txn.Txn, c *fields.Conflict) (found string, err error) {
 	key := c.Loser.Key
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {

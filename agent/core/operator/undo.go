@@ -16,7 +16,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// HandleUndo sets a field back to an earlier value, or reverses a counter delta.
+// HandleUndo sets a field back to an earlier value, provided that the edit e.Op is still the field's current version. For a
+// counter, it reverses the delta of e.Op instead, whatever has happened since: to undo +5, it subtracts 5 from this agent's
+// share.
 func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	p := t.Config.View(e.Pact, e.Type)
 	systems := t.SystemsFor(e.Pact, e.Type)
@@ -71,11 +73,13 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	return effect.CommandResult{Op: version.ID}, waits.EnqueueInOtherSystems(t, "", p, e.Record)
 }
 
-// CounterLedger determines which deltas of one counter this agent may undo. An undo is an opposite
-// delta that does not name the delta it cancels. To prevent a double undo, only the agent that
-// emitted a delta may undo it, and only while its journal has all its later deltas of that counter.
+// CounterLedger determines which deltas of one counter this agent may undo. An undo is an opposite delta, which does not name the
+// delta that it cancels, so only the journal shows what was undone. To prevent a double undo, only the agent that emitted a delta
+// may undo it, and only while the agent's journal has all its later deltas of that counter.
 type CounterLedger struct {
-	cfg                        *model.Config
+	cfg *model.Config
+	// These sets come from the journal. emitted has the deltas that this agent has emitted. undone has the deltas that it has
+	// undone, and reversals has the opposite deltas that undid them.
 	emitted, undone, reversals map[crdt.OpID]bool
 	// gap is the newest incarnation whose last delta is missing from the journal, or 0.
 	gap uint64
@@ -112,7 +116,7 @@ func (l *CounterLedger) isOwn(a crdt.Author) bool {
 	return a.Site == l.cfg.Site && a.Agent == l.cfg.Agent
 }
 
-// IsReversal reports whether op is a delta that undid another one.
+// IsReversal reports whether op is a delta that undid another delta.
 func (l *CounterLedger) IsReversal(op crdt.OpID) bool { return l.reversals[op] }
 
 // CheckUndo returns the reason why the delta op cannot be undone, or the zero Refusal if it can.
