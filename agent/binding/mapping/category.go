@@ -11,16 +11,24 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// categories has the best ones to write first.
+// This file handles statuses and priorities by their category. A connector sorts each status of an account into a category such
+// as open, in progress or done. A rule with `unmapped: category` can therefore sync a status that an administrator has added
+// after the binding was written. withCategories extends the rule's table with such statuses, and Detour uses the categories to
+// find a way through a workflow that is only partly known.
+
+// categories lists all categories. If several local values could be written, a value of an earlier category is preferred.
 var categories = []connectors.Category{
 	connectors.CategoryOpen, connectors.CategoryInProgress, connectors.CategoryDone,
 	connectors.CategoryWaiting, connectors.CategoryClosed, connectors.CategoryCanceled,
 	connectors.CategoryLow, connectors.CategoryNormal, connectors.CategoryHigh, connectors.CategoryUrgent,
 }
 
-// withCategories returns a copy of t, which has one column, for the values that f has now. A value that
-// t lacks is read like those of its category. If the value to write no longer exists, the best other
-// one of its row takes its place. Within a category, that is one which t lacks, as after a rename.
+// withCategories returns a copy of t that fits the values which the local field f has now. t must be for one local field.
+//
+// A value that t lacks is added to the rows of its category. For example, a new status In Review is read like In Progress.
+//
+// If the value that a row writes no longer exists, the row writes its value with the best category instead, but never a canceled
+// status. Within a category, a value that was just added is preferred, because it is probably the old value under a new name.
 func (t *Table) withCategories(f *connectors.FieldSchema) *Table {
 	rows := slices.Clone(t.Rows)
 	for _, c := range categories {
@@ -58,8 +66,9 @@ func (t *Table) withCategories(f *connectors.FieldSchema) *Table {
 	return NewTable(rows)
 }
 
-// rowsOf returns the indexes of the rows for the values of a category. These are the rows that have
-// such a value already, or else the one that is named like the category.
+// rowsOf returns the indexes of the rows that should read the local values of category c. These are the rows that already list a
+// value of c, or else of the broader category that includes c. If there are no such rows, rowsOf uses the row whose pact value
+// is named like the broader category, such as "done".
 func (t *Table) rowsOf(f *connectors.FieldSchema, c connectors.Category) []int {
 	for _, text := range slices.Concat(f.Categories[c], f.Categories[c.Broad()]) {
 		if found := t.listing(text); len(found) > 0 {
@@ -89,18 +98,22 @@ func (t *Table) listing(label string) (found []int) {
 // indexOf returns the index of the row that reads a local value, or -1.
 func (t *Table) indexOf(label string) int { return append(t.listing(label), -1)[0] }
 
-// Detour chooses one of the statuses in next, when no known transitions lead from one status to
-// another. It returns "" if none is suitable, or if the rule does not map by category.
+// Detour chooses the next status for a ticket when no known transitions lead from its status, from, to the goal, to. next lists
+// the statuses that are one transition away. Detour returns "" if no status in next is suitable, or if the rule does not map by
+// category. It prefers, in this order:
+//   - A status that reads as the same pact value as the goal. Issue types have different workflows, so this ticket's workflow
+//     may have Resolved in place of Done.
+//   - A step toward the goal, such as In Progress between To Do and Done. Most systems reveal only the next transitions.
+//   - A waiting or closed status that reads as the same pact value as the goal.
 //
-// Issue types have different workflows, so it prefers a status that reads like the goal. Otherwise it
-// takes a step that leads toward the goal, because most systems reveal only the next transitions. A
-// closed or waiting status is the last resort, and a canceled one is never chosen.
+// A canceled status is never chosen.
 func (r *Rule) Detour(from, to string, next []string) string {
 	if !r.ByCategory || r.account == nil {
 		return ""
 	}
 	f, goal := r.account, r.Table.indexOf(to)
-	if IsDerived(r) && f.CategoryOf(to) == connectors.CategoryCanceled { // write has chosen it over the others of its row
+	// The write expression has chosen this canceled status over the other statuses of its row, so they are not equivalent.
+	if IsDerived(r) && f.CategoryOf(to) == connectors.CategoryCanceled {
 		goal = -1
 	}
 	first := func(suits func(status string) bool, among ...connectors.Category) string {
@@ -112,8 +125,8 @@ func (r *Rule) Detour(from, to string, next []string) string {
 		return ""
 	}
 	isEquivalent := func(status string) bool { return goal >= 0 && r.Table.indexOf(status) == goal }
-	// The statuses of a category are in no reliable order, but the usual one, such as In Progress, comes
-	// first and precedes the others, such as In Review.
+	// The statuses of a category are in no reliable order. But the usual status, such as In Progress, is listed first, and in a
+	// workflow it comes before the other statuses, such as In Review.
 	order := slices.Concat(f.Categories[connectors.CategoryOpen], f.Categories[connectors.CategoryWaiting], f.Categories[connectors.CategoryInProgress])
 	position := func(status string) int {
 		if f.CategoryOf(status).Broad() == connectors.CategoryDone {
@@ -126,7 +139,9 @@ func (r *Rule) Detour(from, to string, next []string) string {
 		at := position(status)
 		leavesPause := start == len(order) || f.CategoryOf(from) == connectors.CategoryWaiting
 		staysOpen := f.CategoryOf(from) == connectors.CategoryOpen && f.CategoryOf(status) == connectors.CategoryOpen
-		return start >= 0 && end >= 0 && r.Table.indexOf(status) >= 0 && (leavesPause || staysOpen || min(start, end) < at && at < max(start, end))
+		liesBetween := min(start, end) < at && at < max(start, end)
+		advances := leavesPause || staysOpen || liesBetween
+		return start >= 0 && end >= 0 && r.Table.indexOf(status) >= 0 && advances
 	}
 	return cmp.Or(
 		first(isEquivalent, connectors.CategoryOpen, connectors.CategoryInProgress, connectors.CategoryDone),
@@ -135,8 +150,12 @@ func (r *Rule) Detour(from, to string, next []string) string {
 	)
 }
 
-// afterWaiting returns in progress if a ticket has stopped waiting, and its status stands for both open and in
-// progress. A system without a waiting status has shown the ticket as in progress, and must not start over.
+// afterWaiting handles a ticket that has stopped waiting. base is the pact's value before the edit, and local has the new
+// status. If ok is true, the edit is sent as v, which is in_progress.
+//
+// This matters if the new status stands for both open and in_progress, and would be sent as open. A system without a waiting
+// status has shown the ticket as in progress, and must not move it back to the start. A status that is sent by a pair, as a
+// value of its own, is left alone.
 func (r *Rule) afterWaiting(base value.Value, local model.Tuple) (v value.Value, ok bool) {
 	own, _ := r.Field.OwnValue(base.AsText())
 	if r.Field.Type != pact.TypeEnum || base.AsText() != string(connectors.CategoryWaiting) && !category.Waits(own.Name) {

@@ -17,6 +17,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file maps a record's comments, worklogs and attachments. For a local entry, Sends decides whether it is shared, and Text
+// converts its body to CommonMark. For a received entry, Body renders the text that is written to the system.
+
 // Visibility is how received entries are added.
 type Visibility string
 
@@ -29,27 +32,43 @@ const (
 // CollectionRule selects the entries of a child collection that are sent, and renders the entries
 // that are received, under a byline that names their author. It implements model.CollectionRule.
 type CollectionRule struct {
-	Name      crdt.Field // the pact's field
+	// Name is the pact's field.
+	Name      crdt.Field
 	Local     connectors.Collection
 	Direction Direction
-	Filter    *expr.Program // the send expression; nil accepts every entry
-	// SendInternal is set if internal entries are sent too: the binding has send_internal, and the
-	// pact's visibility allows them.
-	SendInternal   bool
-	AllFiles       bool       // see SendsLoose
-	ReceiveAs      Visibility // "" for the default, which ForSystem applies
+	// Filter is the expression under the key `send`. A nil Filter accepts every entry.
+	Filter *expr.Program
+	// SendInternal is true if internal entries are sent too. That needs the key send_internal, and a pact whose visibility
+	// allows them.
+	SendInternal bool
+	// AllFiles is true if an attachment is sent even though no shared comment or description shows it.
+	AllFiles bool
+	// ReceiveAs is the value of the key receive_as, or "" for the default.
+	ReceiveAs Visibility
+	// hidesByDefault is true if received entries are added as internal entries when ReceiveAs is "". ForSystem sets it.
 	hidesByDefault bool
-	Byline         *expr.Program // nil means wording.Author.Byline
-	AsAuthor       bool          // see People
-	LiveMentions   bool
-	MaxBytes       int64          // of an attachment
-	ExplicitMax    bool           // MaxBytes is the user's max, and not the system's limit
-	Zone           *time.Location // of the time in a byline
-	format         markup.Format  // the format in which entries are written, or "" if unknown
-	FormatOverride markup.Format  // the binding's format key, or ""
-	limit          limit
-	files          markup.Attachments // of one record; see ForRecord
-	mentions       markup.Mentions
+	// Byline is the expression for the first line of a received entry. If it is nil, wording.Author.Byline is used.
+	Byline *expr.Program
+	// AsAuthor is true if a received comment is added in the name of the local user who has its author's address.
+	AsAuthor bool
+	// LiveMentions is true if "@Full Name" in a received comment becomes a mention that notifies the user.
+	LiveMentions bool
+	// MaxBytes is the size limit of an attachment.
+	MaxBytes int64
+	// ExplicitMax is true if MaxBytes is the user's own limit, from the key `max`, and not the system's limit.
+	ExplicitMax bool
+	// Zone is the time zone of the time in a byline.
+	Zone *time.Location
+	// format is the markup in which entries are written, or "" if that is unknown.
+	format markup.Format
+	// FormatOverride is the value of the rule's key `format`, or "".
+	FormatOverride markup.Format
+	// limit is the system's length limit for the text of an entry.
+	limit limit
+	// files has the attachments of one record, which its comments may display. ForRecord sets it.
+	files markup.Attachments
+	// mentions has the people who are mentioned in one record. ForRecord sets it.
+	mentions markup.Mentions
 }
 
 // Field returns the pact's field.
@@ -58,16 +77,16 @@ func (r CollectionRule) Field() crdt.Field { return r.Name }
 // Collection returns the system's collection.
 func (r CollectionRule) Collection() connectors.Collection { return r.Local }
 
-// People implements model.PeopleRule.
+// People returns AsAuthor and LiveMentions. It implements model.PeopleRule.
 func (r CollectionRule) People() (asAuthor, liveMentions bool) { return r.AsAuthor, r.LiveMentions }
 
-// SendsLoose implements model.FileRule.
+// SendsLoose reports whether a file that no shared text shows is sent. It implements model.FileRule.
 func (r CollectionRule) SendsLoose() bool { return r.AllFiles }
 
 // BytesMax returns the size limit of an attachment, in either direction.
 func (r CollectionRule) BytesMax() int64 { return r.MaxBytes }
 
-// ChoosesBytesMax reports whether the user has set that limit.
+// ChoosesBytesMax reports whether the user has set the size limit of an attachment.
 func (r CollectionRule) ChoosesBytesMax() bool { return r.ExplicitMax }
 
 // SendsAny reports whether local entries can be sent.
@@ -76,7 +95,7 @@ func (r CollectionRule) SendsAny() bool { return r.Direction != Receive }
 // Receives reports whether entries from other systems are written to this one.
 func (r CollectionRule) Receives() bool { return r.Direction != Send }
 
-// Hides implements model.CollectionRule.
+// Hides reports whether every received entry is added as an internal entry.
 func (r CollectionRule) Hides() bool {
 	return r.ReceiveAs == Internal || r.ReceiveAs == "" && r.hidesByDefault
 }
@@ -106,7 +125,9 @@ func (r CollectionRule) Sends(entry connectors.Entry) (bool, *model.Problem) {
 	}
 	name := value.Text(entry.Author.Name)
 	assumed := input(map[string]value.Value{"name": name, "email": value.Text(entry.Author.Email)})
-	known, hidden := assumed, entry.Author.Email == "" // many systems hide addresses from the agent's account
+	// Many systems hide e-mail addresses from the agent's account. A hidden address is unknown, not empty: the filter may reject
+	// an entry on the assumption that the address is empty, but may not accept the entry on that assumption.
+	known, hidden := assumed, entry.Author.Email == ""
 	if hidden {
 		known = input(map[string]value.Value{"name": name})
 	}
@@ -122,15 +143,15 @@ func (r CollectionRule) Sends(entry connectors.Entry) (bool, *model.Problem) {
 
 // FilterRejectsInternal reports whether Filter rejects every internal entry, whatever its content.
 func (r CollectionRule) FilterRejectsInternal() bool {
-	// The other members are missing, so a result that depends on one of them is a problem.
+	// The input lacks the body, the author and so on. If the filter's result depends on any of them, it returns a problem.
 	accepted, p := r.Filter.EvalBool(value.Map(map[string]value.Value{
 		"internal": value.Bool(true), "kind": value.Text(r.kindOf(connectors.Entry{Internal: true})),
 	}))
 	return p == nil && !accepted
 }
 
-// Excludes implements model.CollectionRule. It runs for each shared entry at each read, so it
-// converts no text unless there is a filter.
+// Excludes reports whether a local entry is internal or filtered out, so that its copies must be withdrawn. It is false if the
+// filter fails. It runs for each shared entry at each read, so it converts no text unless there is a filter.
 func (r CollectionRule) Excludes(entry connectors.Entry) bool {
 	if !entry.Internal && (r.Filter == nil || r.Direction == Receive) {
 		return false
@@ -148,15 +169,16 @@ func (r CollectionRule) isConvertible(entry connectors.Entry) (bool, *model.Prob
 	return p == nil, p
 }
 
+// read converts the body of a local entry to CommonMark.
 func (r CollectionRule) read(body string, format connectors.TextFormat) (value.Value, *model.Problem) {
 	text := Rule{Field: &pact.Field{Type: pact.TypeRichText}, Format: r.formatOf(format), files: r.files, mentions: r.mentions}
 	return text.fromMarkup(Canonical(value.Text(body)))
 }
 
-// Text converts the body of a local entry to CommonMark. An empty format means the one in which
-// entries are written. A body in an unknown format is returned unchanged. So is one that cannot be
-// converted, for which Sends returns a problem. Of a comment that is too long for an op, Text returns the
-// beginning; see FullText.
+// Text converts the body of a local entry to CommonMark. An empty format means the format in which entries are written.
+//
+// A body in an unknown format is not converted. A body that cannot be converted is returned unchanged, and Sends returns a
+// problem for it. If a comment is too long for an op, Text returns only its beginning, and FullText returns the whole text.
 func (r CollectionRule) Text(body string, format connectors.TextFormat) string {
 	if r.isLongPlain(body, format) {
 		body = cutAtBreak(body, sharedBeginningBytes) + markParagraph
@@ -188,9 +210,9 @@ func (r CollectionRule) kindOf(entry connectors.Entry) string {
 	return "comment"
 }
 
-// Body renders an entry from another system in this system's format and within its limit: the byline, and then the text. A
-// worklog is one line, because many systems store no more. The same arguments always give the same result. Body returns ""
-// if the text exceeds the limits of package markup.
+// Body renders an entry from another system in this system's format and within its length limit: first the byline, and then the
+// text. A worklog becomes a single line, because many systems store only one line. The same arguments always give the same
+// result. Body returns "" if the text exceeds the limits of package markup.
 func (r CollectionRule) Body(author wording.Author, body string) string {
 	format, separator := r.formatOf(""), "\n\n"
 	switch byline, isCustom := r.bylineOf(author); {
@@ -201,7 +223,8 @@ func (r CollectionRule) Body(author wording.Author, body string) string {
 	case byline != "":
 		body = byline + separator + body
 	}
-	// A binding with another account would take it for a command of staff.
+	// The text must not look like a command such as /unlink. A binding that uses another account would take it for a command
+	// from staff.
 	if _, isCommand := notemark.ParseCommand(&connectors.Entry{Body: body, Format: connectors.FormatMarkdown}); isCommand {
 		body = "Received: " + body
 	}
@@ -212,7 +235,8 @@ func (r CollectionRule) Body(author wording.Author, body string) string {
 	if format == markup.Plain {
 		text = rewordImageLabels(text, body)
 	}
-	return notemark.Defuse(text) // otherwise a comment that quotes one of the agent's own notes would be mistaken for one
+	// Without Defuse, a comment that quotes one of the agent's own notes would be mistaken for such a note.
+	return notemark.Defuse(text)
 }
 
 // bylineOf returns the byline as CommonMark, and whether it is the result of the binding's own expression.
@@ -259,8 +283,9 @@ func (r CollectionRule) Try(e connectors.Entry) (sent bool, reason string) {
 	return true, ""
 }
 
-// InternalNotice returns a clause for a user who is about to share the collection, if the system does
-// not have both internal and public entries. Otherwise it returns "".
+// InternalNotice returns a warning for a user who is about to share the collection, as part of a sentence. There is a warning if
+// all the system's entries are internal and so stay here, or if the system cannot tell internal entries from public entries.
+// Otherwise the result is "".
 func (r CollectionRule) InternalNotice(caps connectors.Capabilities) string {
 	switch c, known := caps.Collections[r.Local]; {
 	case !known:
@@ -282,8 +307,9 @@ func (r CollectionRule) UnstoredNotice(caps connectors.Capabilities) string {
 	return fmt.Sprintf("the other side's %s do not arrive, because this system cannot store them as it is set up; see its page in the manual", r.Local)
 }
 
-// ForSystem returns a copy of r that uses the collection's text format, length limit and default visibility.
-// comments is the ReceiveAs of the binding's comments, which files follow where they can.
+// ForSystem returns a copy of r that uses the collection's text format, length limit and default visibility. comments is the
+// ReceiveAs of the binding's rule for comments. If it is set, attachments get the same visibility by default, provided that the
+// system can add internal attachments.
 func (r CollectionRule) ForSystem(caps connectors.Capabilities, comments Visibility) CollectionRule {
 	c := caps.Collections[r.Local]
 	r.hidesByDefault = c.Internal && caps.Audience != connectors.AudienceStaff
@@ -294,7 +320,8 @@ func (r CollectionRule) ForSystem(caps connectors.Capabilities, comments Visibil
 	return r
 }
 
-// ForRecord is like Rule.ForRecord. It affects only comments.
+// ForRecord returns the rule for one record, whose comments may display the given files and mention the given people. Rules for
+// other collections are returned unchanged.
 func (r CollectionRule) ForRecord(files markup.Attachments, mentions markup.Mentions) CollectionRule {
 	if r.Local == connectors.Comments {
 		r.files, r.mentions = files, mentions
@@ -317,7 +344,7 @@ func (r CollectionRule) DiffersOnlyInURLs(a, b string) bool {
 	return r.files.DiffersOnlyInURLs(r.formatOf(""), a, b)
 }
 
-// formatOf returns the format of an entry that declares the given one, which may be "".
+// formatOf returns the markup of an entry. declared is the format that the connector reports for that entry, or "".
 func (r CollectionRule) formatOf(declared connectors.TextFormat) markup.Format {
 	return cmp.Or(r.FormatOverride, markup.Format(declared), r.format)
 }

@@ -14,8 +14,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
-// Canonical returns the form in which values are compared, unless they are exact: a literal is its plain
-// value, empty text is null, and lines end with LF. It is idempotent.
+// This file converts plain values, for rules that have neither a table nor an expression. It also defines when two local values
+// count as equal.
+
+// Canonical returns the form in which values are compared. An SQL literal becomes its plain value, an empty text becomes null,
+// and lines end with LF. Canonical is idempotent. The values of exact fields, which copy SQL columns unchanged, are not compared
+// in this form.
 func Canonical(v value.Value) value.Value {
 	if v = literal.Plain(v); v.Kind() != value.KindText {
 		return v
@@ -31,7 +35,7 @@ func Canonical(v value.Value) value.Value {
 	return v
 }
 
-// Coerce converts a local value to type t, if that loses nothing.
+// Coerce converts a local value to type t. It returns a problem if the conversion would lose information.
 func Coerce(t pact.FieldType, v value.Value) (value.Value, *model.Problem) {
 	v = Canonical(v)
 	if v.IsNull() {
@@ -110,7 +114,7 @@ func Coerce(t pact.FieldType, v value.Value) (value.Value, *model.Problem) {
 	return value.Null(), typeProblem(v, t)
 }
 
-// decodeCounter converts a local number to the units of a counter.
+// decodeCounter converts a local number to the units of a counter. With two decimal places, 1.5 is 150 units.
 func decodeCounter(r *Rule, v value.Value) (value.Value, *model.Problem) {
 	v = Canonical(v)
 	if r.Scale == 0 || v.Kind() != value.KindInt && v.Kind() != value.KindDecimal {
@@ -138,7 +142,7 @@ func invalidValue(err error) *model.Problem {
 	return &model.Problem{Code: CodeInvalid, Message: err.Error()}
 }
 
-// ParsePerson normalizes an email address. It returns a problem if text is not one.
+// ParsePerson normalizes an email address. It returns a problem if text is not an address.
 func ParsePerson(text string) (value.Value, *model.Problem) {
 	text = strings.ToLower(strings.TrimSpace(text))
 	if at := strings.IndexByte(text, '@'); at < 1 || at == len(text)-1 {
@@ -180,10 +184,13 @@ func (r *Rule) dateOf(v value.Value) value.Value {
 	return value.Date(t.In(r.Zone))
 }
 
-// localForm converts a number for a local field that holds a text, and a date for one that holds a
-// time. It uses noon, which is on the same day for users in most other zones.
+// localForm converts v to the type of the local field. A number becomes a text if it is an amount of money or a part of a
+// structured value, and the local field holds a text. A date becomes noon of that day if the local field holds a time, because
+// noon is on the same day for users in most other zones. Other values are returned unchanged.
 func (r *Rule) localForm(v value.Value) value.Value {
-	if isNumber := v.Kind() == value.KindDecimal || v.Kind() == value.KindInt; isNumber && r.localKind == connectors.FieldText && (r.IsPart || r.Currency != "") {
+	isNumber := v.Kind() == value.KindDecimal || v.Kind() == value.KindInt
+	isPartOrAmount := r.IsPart || r.Currency != ""
+	if isNumber && isPartOrAmount && r.localKind == connectors.FieldText {
 		return value.Text(v.String())
 	}
 	if r.localKind != connectors.FieldTime || v.Kind() != value.KindDate {

@@ -13,7 +13,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// IsEntriesField reports whether name is the model.EntriesField for the variable expr.Worklogs or expr.Comments.
+// This file handles one-way rules, whose expressions may read more than the field's own value.
+//
+// A derived rule only receives. Its write expression computes the local value, and may also read other fields of the shared
+// record and of the records that it refers to, as in linked.company.name. Derive evaluates it.
+//
+// A rule that only sends is the mirror image. Its read expression may also read other local fields, and the record's worklogs
+// and comments. evalRead evaluates it.
+
+// IsEntriesField reports whether name is one of the pseudo-fields that hold a record's worklogs or comments for expressions. See
+// model.EntriesField.
 func IsEntriesField(name string) bool { return name == "$"+expr.Worklogs || name == "$"+expr.Comments }
 
 // The limits of the variable expr.Comments, which keep it below expr.MaxBytes.
@@ -22,8 +31,11 @@ const (
 	maxInputCommentBytes = 2000
 )
 
-// EntriesInput returns the variable for a record's worklogs, or for the beginnings of its last comments. It has only
-// entries that r sends, and none of the agent's account or of a merged record, which may be another customer's.
+// EntriesInput returns the value of the variable expr.Worklogs or expr.Comments, depending on the collection of r. For comments,
+// it has only the beginnings of the last comments.
+//
+// It includes only the entries that r sends. It omits the entries of the agent's own account. It also omits the entries that
+// came from a merged ticket, which may belong to another customer.
 func EntriesInput(r CollectionRule, entries []connectors.Entry) value.Value {
 	var all []value.Value
 	for _, e := range slices.Backward(entries) {
@@ -34,7 +46,8 @@ func EntriesInput(r CollectionRule, entries []connectors.Entry) value.Value {
 		if r.Local == connectors.Worklogs {
 			members["seconds"] = value.Int(e.Seconds)
 		} else {
-			text, _ := VisibleText(r.formatOf(e.Format), e.Body) // Sends has converted it
+			// The error is ignored, because Sends has already converted this body.
+			text, _ := VisibleText(r.formatOf(e.Format), e.Body)
 			members["body"] = value.Text(strings.ToValidUTF8(text[:min(len(text), maxInputCommentBytes)], ""))
 		}
 		if all = append(all, value.Map(members)); r.Local == connectors.Comments && len(all) == maxInputComments {
@@ -45,7 +58,7 @@ func EntriesInput(r CollectionRule, entries []connectors.Entry) value.Value {
 	return value.List(all...)
 }
 
-// IsDerived reports whether r has write without read; see model.Deriver.
+// IsDerived reports whether r has a write expression but no read expression. See model.Deriver.
 func IsDerived(r *Rule) bool { return r.Write != nil && r.Read == nil }
 
 // Variables returns the variables for an expression on the shared record.
@@ -53,7 +66,7 @@ func Variables(needs model.Needs, in model.Inputs) expr.Variables {
 	return expr.Variables{expr.Record: MapOf(needs.Record, in.Record), expr.Linked: MapOf(needs.Refs, in.Linked)}
 }
 
-// MapOf returns a map with each of names, in which a missing value is null.
+// MapOf returns a map value with an entry for each of names. A name that values lacks is null.
 func MapOf(names []crdt.Field, values map[crdt.Field]value.Value) value.Value {
 	m := make(map[string]value.Value, len(names))
 	for _, name := range names {
@@ -62,8 +75,11 @@ func MapOf(names []crdt.Field, values map[crdt.Field]value.Value) value.Value {
 	return value.Map(m)
 }
 
-// Derive is Put for a derived rule. With a table, an empty result leaves the field alone, and one that has a row
-// is written like that value of the pact.
+// Derive is Put for a derived rule: it returns the local values to write for the pact's value v. in has the other shared values
+// that the expression reads. local holds the current values, or is nil before a create.
+//
+// The rule may have a table besides its expression. An empty result of the expression then leaves the field alone. A result that
+// is a value of the pact, such as "done", is translated by the table. Any other result is written as it is.
 func Derive(r *Rule, v value.Value, in model.Inputs, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if isRefused(r, local) {
 		return model.Tuple{}, nil
@@ -82,7 +98,9 @@ func Derive(r *Rule, v value.Value, in model.Inputs, local map[string]value.Valu
 		if out[0].IsNull() {
 			return model.Tuple{}, nil
 		}
-		if out[0].Equal(r.Field.General(v)) { // the expression has left the value as it is, so its pair applies
+		// The expression sees only the general value, such as "done" for "done/redmine/Rejected". If it returns that value
+		// unchanged, the table's row for the specific value applies.
+		if out[0].Equal(r.Field.General(v)) {
 			out[0] = r.Known(v)
 		}
 		if _, listed := r.Table.Write(out[0]); listed || slices.Contains(r.Field.Choices(), out[0].AsText()) {
@@ -103,7 +121,7 @@ func Derive(r *Rule, v value.Value, in model.Inputs, local map[string]value.Valu
 	return changes(r, v, out, local), nil
 }
 
-// asStored returns a result of write in the form in which the system returns it.
+// asStored converts a result of the write expression to the form in which the system will return it.
 func asStored(r *Rule, v value.Value) value.Value {
 	switch v = Canonical(v); {
 	case v.Kind() == value.KindList && r.localKind == connectors.FieldSet:
@@ -116,7 +134,8 @@ func asStored(r *Rule, v value.Value) value.Value {
 	return v
 }
 
-// decodeDerived returns local values without the differences that a system's encoding causes.
+// decodeDerived is Get for a derived rule without a table. The expression cannot be reversed, so the result is not the pact's
+// value. It is the local value in a normalized form, which can be compared with other results of decodeDerived.
 func decodeDerived(r *Rule, current []value.Value) (value.Value, *model.Problem) {
 	if len(current) > 1 {
 		return value.List(current...), nil
@@ -139,7 +158,7 @@ func ForInputs(r *Rule, schema connectors.Schema) *Rule {
 	return &out
 }
 
-// evalRead evaluates Read on one value for each of r.Locals.
+// evalRead evaluates the rule's read expression. current has one value for each of r.Locals.
 func evalRead(r *Rule, current []value.Value) (value.Value, *model.Problem) {
 	if len(r.Inputs) == 0 {
 		return r.Read.EvalExact(r.readInput(current))

@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// WriteDigestInput writes to w, which must be a hash, everything that decides how r converts values.
-// Neither the position nor the layout of the rule in its file matters.
+// WriteDigestInput writes to w every setting that decides how r converts values, so that the agent can notice a changed rule. w
+// must be a hash. Neither the position nor the layout of the rule in its file affects the result.
 func (r *Rule) WriteDigestInput(w io.Writer) {
 	parts := []any{
 		r.Field.Name, r.Field.Type, r.Locals, r.Direction, r.Default.Canonical(), r.FormatOverride, r.Zone.String(), r.Fallback,

@@ -18,16 +18,21 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// An exact field has the values of an SQL column. They pass unchanged between equal columns. For another
-// column, they are converted so that one value has one form at all sites, which keys depend on. A system that
-// is not a database gets their plain form, or their text if its field is a text.
+// This file converts the values of exact fields. An exact field carries the values of an SQL column without normalizing them: an
+// empty text is not null, for example. A value that the pact's type cannot hold, such as the date "infinity", travels as a
+// literal (see package literal). exactRule.decode is the way to the pact, and exactRule.put the way back.
+//
+// Between two columns of the same type, values pass unchanged. Between columns of different types, values are converted so that
+// each value has the same form at all sites. Keys depend on that. A system that is not a database gets the plain value, or the
+// value's text if the local field is a text.
 
 // isExact reports whether the rule maps an exact field directly. Tables and expressions see plain values.
 func isExact(r *Rule) bool {
 	return r.Field.Exact && r.Table == nil && r.Read == nil && r.Write == nil && len(r.Locals) == 1
 }
 
-// WritesExactly reports whether the rule's local field belongs in connectors.Selection.Exact.
+// WritesExactly reports whether a database must refuse a value of the rule that it would have to round or cut. The rule's local
+// fields then belong in connectors.Selection.Exact.
 func WritesExactly(r *Rule) bool {
 	return isExact(r) || r.Scale > 0 || slices.ContainsFunc(r.Parts, isExact)
 }
@@ -54,19 +59,21 @@ func (r exactRule) isLocalText() bool {
 	return r.localKind == connectors.FieldText || r.localKind == connectors.FieldEnum
 }
 
-// decode is Decode for an exact field.
+// decode converts a local value to the pact's value. It is Rule.Decode for an exact field.
 func (r exactRule) decode(v value.Value) (value.Value, *model.Problem) {
 	if v.Kind() == value.KindLarge {
 		return v, nil
 	}
 	t, isColumn := r.Field.Type, r.column() != nil
 	if !isColumn && Canonical(v).IsNull() {
-		if t == pact.TypeText && r.Field.Required && !r.isKey { // the system cannot tell it from null
+		// A system that is not a database cannot tell an empty text from null, and a required field cannot be null.
+		if t == pact.TypeText && r.Field.Required && !r.isKey {
 			return value.Text(""), nil
 		}
 		return value.Null(), nil
 	}
-	if v.Kind() == value.KindText && t != pact.TypeText && (r.isLocalText() || !isColumn && t != pact.TypeJSON) {
+	needsParsing := t != pact.TypeText && (r.isLocalText() || !isColumn && t != pact.TypeJSON)
+	if v.Kind() == value.KindText && needsParsing {
 		var ok bool
 		if v, ok = parseExact(t, v.AsText()); !ok {
 			return value.Null(), &model.Problem{Code: CodeType, Message: fmt.Sprintf("the text is not a valid %s", t)}
@@ -85,7 +92,7 @@ func (r exactRule) decode(v value.Value) (value.Value, *model.Problem) {
 // specialDate matches the start of the dates and times that only a database can read.
 var specialDate = regexp.MustCompile(`^(-?infinity$|\d{4,}-\d\d-\d\d)`)
 
-// parseExact reverses literal.Format for a value of type t.
+// parseExact reverses literal.Format for a value of type t. It returns false if text is not a valid value of that type.
 func parseExact(t pact.FieldType, text string) (value.Value, bool) {
 	switch t {
 	case pact.TypeNumber, pact.TypeDecimal:
@@ -115,7 +122,8 @@ func parseExact(t pact.FieldType, text string) (value.Value, bool) {
 	}
 }
 
-// sharedForm converts a local value to the form that the field's type gives it, as far as that loses nothing.
+// sharedForm converts a local value to the type of the pact's field, as far as that loses nothing. For example, the number 1
+// becomes true in a boolean field.
 func (r exactRule) sharedForm(v value.Value) value.Value {
 	switch r.Field.Type {
 	case pact.TypeText:
@@ -146,6 +154,7 @@ func (r exactRule) sharedForm(v value.Value) value.Value {
 	return v
 }
 
+// sharedText is sharedForm for a text field. A MySQL SET becomes its elements joined by commas.
 func (r exactRule) sharedText(v value.Value) value.Value {
 	switch k := literal.KindOf(v); {
 	case v.Kind() == value.KindList && r.localKind == connectors.FieldSet:
@@ -161,7 +170,8 @@ func (r exactRule) sharedText(v value.Value) value.Value {
 	return v
 }
 
-// sharedDate returns the date of a time. A column's time of day is kept, because the column may have been widened.
+// sharedDate is sharedForm for a date field. It returns the date of a time. If an SQL column has a time other than midnight, the
+// time is kept whole, because the column's type may have been widened from date to datetime.
 func (r exactRule) sharedDate(v value.Value) value.Value {
 	t, wall, ok := literal.TimeOf(v)
 	if !wall && ok {
@@ -178,7 +188,8 @@ func isMidnight(t time.Time) bool {
 	return hour+minute+second+t.Nanosecond() == 0
 }
 
-// sharedTime returns a time of day if the field has a zone, and otherwise a point in time.
+// sharedTime is sharedForm for a datetime field. If the pact's field names a zone, the result is the time that a clock shows in
+// that zone, without an offset. Otherwise the result is a point in time.
 func (r exactRule) sharedTime(v value.Value) value.Value {
 	if v.Kind() == value.KindDate {
 		v = literal.WallTime(v.AsTime(), time.UTC)
@@ -189,7 +200,8 @@ func (r exactRule) sharedTime(v value.Value) value.Value {
 	case r.WallZone == nil:
 		return literal.Time(t)
 	case literal.KindOf(v) == literal.Wall, r.column() != nil && r.column().Verbatim:
-		return literal.InZone(v, time.UTC) // the offset differs between sites
+		// The value's own offset differs between sites, so it is replaced by UTC.
+		return literal.InZone(v, time.UTC)
 	default:
 		return literal.WallTime(t.In(r.WallZone), time.UTC)
 	}
@@ -211,7 +223,7 @@ func asNumber(v value.Value) value.Value {
 	return value.Int(0)
 }
 
-// put is Put for an exact field.
+// put returns the write for the pact's value v. It is Rule.Put for an exact field.
 func (r exactRule) put(v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if err := r.Checker.Check(v); err != nil {
 		return nil, invalidValue(err)
@@ -221,13 +233,15 @@ func (r exactRule) put(v value.Value, local map[string]value.Value) (model.Tuple
 		return nil, p
 	}
 	name := r.Locals[0]
-	if local == nil && out.IsNull() && !r.defaultsNull() || r.holds(local, v, out) {
+	createOmitsNull := local == nil && out.IsNull() && !r.defaultsNull()
+	if createOmitsNull || r.holds(local, v, out) {
 		return model.Tuple{}, nil
 	}
 	return model.Tuple{{Name: name, Value: out}}, nil
 }
 
-// holds reports whether local has v, or out, which is v in the system's form.
+// holds reports whether the local field needs no write. That is so if it already has the pact's value v, or has out, which is
+// the nearest value to v that the system can store.
 func (r exactRule) holds(local map[string]value.Value, v, out value.Value) bool {
 	stored, ok := local[r.Locals[0]]
 	if !ok {
@@ -239,10 +253,11 @@ func (r exactRule) holds(local map[string]value.Value, v, out value.Value) bool 
 	return p == nil && (current.Abbreviated().Equal(v.Abbreviated()) || current.Equal(nearest))
 }
 
-// encode returns the local form of v. It leaves it to a database to decide whether v fits, because a column
-// may change at any time.
+// encode returns the local form of v. It does not check whether v fits an SQL column. The database decides that, because a
+// column may be altered at any time.
 func (r exactRule) encode(v value.Value) (value.Value, *model.Problem) {
-	if v.Kind() == value.KindLarge { // see PutWhole
+	// A large value is only a placeholder. PutWhole converts its content later.
+	if v.Kind() == value.KindLarge {
 		return v, nil
 	}
 	if r.WallZone != nil {
@@ -277,7 +292,8 @@ func (r exactRule) encode(v value.Value) (value.Value, *model.Problem) {
 	return v, nil
 }
 
-// localText converts between a text and another kind if only one of v and the local field is a text.
+// localText converts v if either the pact's field or the local field is a text, but not both. For example, a number becomes its
+// digits for a text column, and a text becomes bytes for a binary column.
 func (r exactRule) localText(v value.Value) value.Value {
 	isText := r.Field.Type == pact.TypeText
 	switch {

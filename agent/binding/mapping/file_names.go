@@ -7,11 +7,14 @@ import (
 	"github.com/entente-sync/entente/connectors/markup"
 )
 
+// This file tidies the names of files in received comments. A system that cannot display an image in a comment would show the
+// file's name or a label instead.
+
 var loneImage = regexp.MustCompile(`^!\[[^\]\n]*\]\([^\s)]+\)$`)
 
-// WithoutFileNames returns the CommonMark text of a comment without the paragraphs at its end that would only name a
-// file for which isFile is true. The first paragraph always stays. So does a name within the text, which tells the
-// reader where the file belongs.
+// WithoutFileNames removes from the end of a comment the paragraphs that would show only the name of a file. text is CommonMark,
+// and isFile reports whether a name is that of a file. The first paragraph always stays. A name in the middle of the text stays
+// too, because it tells the reader where the file belongs.
 func (r CollectionRule) WithoutFileNames(text string, isFile func(name string) bool) string {
 	for {
 		at := strings.LastIndex(text, "\n\n")
@@ -25,8 +28,9 @@ func (r CollectionRule) WithoutFileNames(text string, isFile func(name string) b
 	}
 }
 
-// soleName returns the text of a paragraph without markup, or the file name of an image that is alone in its paragraph
-// and that the format cannot display before its file exists. Otherwise it returns "".
+// soleName returns the text of a paragraph that may be just a file name, or else "". For a paragraph without markup, the result
+// is the paragraph's text. For a paragraph that has only an image, the result is the image's file name, but only if the system's
+// format cannot display the image before its file exists.
 func (r CollectionRule) soleName(paragraph string) string {
 	if names := markup.ImageNames(paragraph); len(names) == 1 && loneImage.MatchString(paragraph) {
 		if format := r.formatOf(""); format == markup.Plain || format == markup.ADF {
@@ -44,7 +48,8 @@ func (r CollectionRule) soleName(paragraph string) string {
 	return name
 }
 
-// rewordImageLabels replaces the labels that a plain text has for the images of markdown with "(attached: shot.png)".
+// rewordImageLabels replaces labels such as "[attachment: shot.png]" in plain with "(attached: shot.png)". plain is the
+// rendering of markdown as plain text, and only the labels for the images in markdown are replaced.
 func rewordImageLabels(plain, markdown string) string {
 	for _, name := range markup.ImageNames(markdown) {
 		label, err := regexp.Compile(`\[attachment: (?:[^\]\n]* \()?` + regexp.QuoteMeta(name) + `\)?\]`)

@@ -7,10 +7,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Get abbreviates a value of an exact field that is too large for an op, and Put passes that on. The functions
-// in this file convert the content.
+// This file handles a value of an SQL column that is too large for an op, such as a big BLOB. Rule.Get returns a short
+// placeholder of value.KindLarge for it, and Rule.Put passes the placeholder on unchanged. The functions in this file convert
+// the content that the placeholder stands for.
 
-// GetWhole returns the value that r.Get abbreviates, or null if r cannot convert the local one.
+// GetWhole returns the whole pact value for which r.Get returns a placeholder. It returns null if r cannot convert the local
+// value.
 func GetWhole(r *Rule, local map[string]value.Value) value.Value {
 	if !isExact(r) {
 		return value.Null()
@@ -23,12 +25,13 @@ func GetWhole(r *Rule, local map[string]value.Value) value.Value {
 // PutWhole returns the local value for the content of a large value.
 func PutWhole(r *Rule, v value.Value) (value.Value, *model.Problem) { return exactRule{r}.encode(v) }
 
-// SharesUnchanged reports whether every large value of the local field is also the pact's, so that the connector
-// may abbreviate it.
+// SharesUnchanged reports whether a large value of the local field is shared without any conversion. The connector may then
+// return the placeholder itself, and keep the content out of memory.
 func SharesUnchanged(r *Rule, local connectors.FieldSchema) bool {
 	if !isExact(r) || local.Column == nil {
 		return false
 	}
-	return r.Field.Type == pact.TypeText && local.Kind == connectors.FieldText ||
-		r.Field.Type == pact.TypeJSON && (local.Kind == connectors.FieldBytes || local.Kind == connectors.FieldJSON)
+	bothText := r.Field.Type == pact.TypeText && local.Kind == connectors.FieldText
+	bothRaw := r.Field.Type == pact.TypeJSON && (local.Kind == connectors.FieldBytes || local.Kind == connectors.FieldJSON)
+	return bothText || bothRaw
 }

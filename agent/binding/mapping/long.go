@@ -13,12 +13,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A rich text that is too long for an op, or for a system, is replaced by its beginning and
-// model.ShortenedMark. The core adds the whole text as a file.
+// This file handles a description or comment that is too long, such as a pasted log. The text is replaced by its beginning
+// and the mark "(shortened)", which is model.ShortenedMark. The core adds the whole text as a file.
+//
+// There are two cases. A local text may be too long for an op, and FullText then returns the content of the file. A received
+// text may be too long for the system, and Overflow then returns the content of the file.
 const (
-	// maxSharedBytes leaves room in an op for the envelope, and for the author of a comment.
+	// maxSharedBytes is the length of the longest text that is shared whole. It leaves room in an op for the envelope, and for
+	// the author of a comment.
 	maxSharedBytes = crdt.ValueBytesMax - 2<<10
-	// sharedBeginningBytes leaves room for the edits of partners.
+	// sharedBeginningBytes is the length to which a longer text is cut. It leaves room for partners to add text.
 	sharedBeginningBytes = 48 << 10
 
 	markParagraph = "\n\n" + model.ShortenedMark
@@ -26,7 +30,9 @@ const (
 
 // beginning returns the start of a text that is longer than sharedBeginningBytes, with the mark.
 func beginning(markdown string) string {
-	for n := sharedBeginningBytes; ; n /= 2 { // a cut table or emphasis may need more escapes
+	// A cut through a table or through emphasis may need more escapes, so the result may be too long. The loop then cuts
+	// earlier.
+	for n := sharedBeginningBytes; ; n /= 2 {
 		text, err := markup.Canonical(cutAtBreak(markdown, n) + markParagraph)
 		if err == nil && len(text) <= maxSharedBytes {
 			return text
@@ -50,7 +56,7 @@ func hasMark(text string) bool {
 	return found
 }
 
-// plainText returns CommonMark as the content of a file.
+// plainText converts CommonMark to plain text, for the content of a file. It returns markdown unchanged if that fails.
 func plainText(markdown string) string {
 	if text, err := markup.Write(markup.Plain, markdown, ""); err == nil {
 		return text
@@ -58,10 +64,11 @@ func plainText(markdown string) string {
 	return markdown
 }
 
-// exceedsOp reports whether only the beginning of v, a result of Decode, is shared. A text that is itself a
-// beginning is not cut again, because the site with the whole text could then not tell where its end belongs.
+// exceedsOp reports whether v, a result of Decode, is so long that only its beginning is shared. A text that already ends with
+// the mark is not cut again. The site that has the whole text could then not tell where to put the missing end.
 func (r *Rule) exceedsOp(v value.Value) bool {
-	return r.Field.Type == pact.TypeRichText && r.Field.MaxLength == 0 && r.isText() && len(v.AsText()) > maxSharedBytes && !hasMark(v.AsText())
+	isUnlimitedRichText := r.Field.Type == pact.TypeRichText && r.Field.MaxLength == 0 && r.isText()
+	return isUnlimitedRichText && len(v.AsText()) > maxSharedBytes && !hasMark(v.AsText())
 }
 
 // overlong returns the whole local text as CommonMark, if only its beginning is shared.
@@ -76,7 +83,8 @@ func (r *Rule) overlong(local value.Value) (markdown string, ok bool) {
 // maxGrowth is the factor by which package markup lets a text grow when it reads it.
 const maxGrowth = 4
 
-// withLocalEnd returns the text to write for v, which may be a partner's edit of the beginning of the local text.
+// withLocalEnd returns the text to write for the received text v. If only the beginning of the local text is shared, v may be a
+// partner's edit of that beginning. The end that the partner never saw is then appended again. Otherwise the result is v.
 func (r *Rule) withLocalEnd(v value.Value, local map[string]value.Value) value.Value {
 	if full, ok := r.overlong(local[r.Locals[0]]); ok {
 		if text, ok := restoreEnd(full, beginning(full), v.AsText()); ok {
@@ -95,8 +103,8 @@ func (r *Rule) FullText(local map[string]value.Value) (text string, ok bool) {
 	return plainText(markdown), true
 }
 
-// Overflow returns the rich text v without markup, if local has only its beginning because of the system's
-// limit. It does not if v is itself a beginning, since the site that has the whole text sends that.
+// Overflow returns the received rich text v without markup, if the system's length limit lets local hold only the beginning of
+// v. ok is false if v itself ends with the mark, because the site that has the whole text then sends the file.
 func (r *Rule) Overflow(v value.Value, local map[string]value.Value) (text string, ok bool) {
 	if r.Field.Type != pact.TypeRichText || r.limit == (limit{}) || hasMark(v.AsText()) || !r.Truncated(v, model.Pick(local, r.Locals)) {
 		return "", false
@@ -134,7 +142,8 @@ func (r CollectionRule) FullText(body string, format connectors.TextFormat) (tex
 	return plainText(v.AsText()), true
 }
 
-// Overflow is like Rule.Overflow for a comment that Body renders.
+// Overflow returns a received comment without markup, if Body must shorten it to fit the system's limit. ok is false if body
+// itself ends with the mark.
 func (r CollectionRule) Overflow(author wording.Author, body string) (text string, ok bool) {
 	unlimited := r
 	unlimited.limit = limit{}

@@ -12,6 +12,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file converts rich text between CommonMark, which the pact uses, and a system's markup, such as HTML. fromMarkup and
+// toMarkup are the two directions. A system may store less than the pact has, so Merge applies a user's edit to the pact's text
+// instead of replacing that text.
+//
+// The description of a copy may begin with an intro, such as "Reported by Grace Gordon (customer) in Zendesk #1." The intro is
+// never synced: reading leaves it out, and writing puts it back.
+
 // fromMarkup converts a text in the system's format to CommonMark, or to plain text for a text
 // field. It leaves out the intro of a copy.
 func (r *Rule) fromMarkup(v value.Value) (value.Value, *model.Problem) {
@@ -74,13 +81,14 @@ func (r *Rule) canonicalMarkdown(v value.Value) value.Value {
 	return v
 }
 
-// toMarkup converts out[0] to the system's format and fits it to the system's limit and syntax.
-// The intro, and content that CommonMark cannot represent, are restored from the current text in local.
+// toMarkup converts out[0] in place to the system's format, and fits it to the system's limit and syntax. It keeps two things
+// from the current text in local: the intro, and content that CommonMark cannot represent.
 func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *model.Problem {
 	if intro := IntroOf(r, local[r.Locals[0]]); intro != "" {
 		out[0] = value.Text(wording.WithIntro(intro, out[0].AsText()))
 	}
-	if out[0].Kind() != value.KindText || r.Format == "" && r.limit == (limit{}) && r.syntax == (connectors.Syntax{}) {
+	acceptsAnyText := r.Format == "" && r.limit == (limit{}) && r.syntax == (connectors.Syntax{})
+	if out[0].Kind() != value.KindText || acceptsAnyText {
 		return nil
 	}
 	text, err := out[0].AsText(), error(nil)
@@ -101,10 +109,14 @@ func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *model.
 	return nil
 }
 
-// Merge returns the pact's value after a local edit from before to after. base is the pact's value
-// that before represented. If the system stores less than base, because of its format or its length
-// limit, the edit is applied to base, so that the rest is kept. Otherwise Merge is the same as Get
-// of after.
+// Merge returns the pact's value after a local edit from before to after. base is the pact's value that before represented. The
+// result is usually r.Get(after).
+//
+// A system may store less of a text than base has, because of its format or its length limit. Merge then applies the edit to
+// base, so that the rest is kept. For example, a user fixes a typo in a system that has only plain text, and the partner's text
+// keeps its links and emphasis.
+//
+// Two more edits depend on the earlier value: an opt-in (see isOptIn), and a ticket that stops waiting (see afterWaiting).
 func (r *Rule) Merge(base value.Value, before, after model.Tuple) (value.Value, *model.Problem) {
 	if r.isOptIn(before, after) {
 		return value.Text(pact.Subscribed), nil
@@ -112,7 +124,8 @@ func (r *Rule) Merge(base value.Value, before, after model.Tuple) (value.Value, 
 	if v, ok := r.afterWaiting(base, after); ok {
 		return v, nil
 	}
-	_, wasLong := r.overlong(before.Get(r.Locals[0])) // then the system has more than base, not less
+	// If the local text is too long for an op, the system has more than base, not less, and there is nothing to restore.
+	_, wasLong := r.overlong(before.Get(r.Locals[0]))
 	_, isLong := r.overlong(after.Get(r.Locals[0]))
 	if !r.isText() || base.Kind() != value.KindText || wasLong || isLong {
 		return r.Get(after)
@@ -127,6 +140,8 @@ func (r *Rule) Merge(base value.Value, before, after model.Tuple) (value.Value, 
 	return v, nil
 }
 
+// merge applies the edit of a text, from before to after, to base. It restores the end that the system has cut off, or the
+// formatting that the system cannot store.
 func (r *Rule) merge(base string, before, after model.Tuple) (value.Value, *model.Problem) {
 	if old, edited := before.Get(r.Locals[0]), after.Get(r.Locals[0]); r.Format == markup.Plain && edited.Kind() == value.KindText {
 		text, err := mergePlain(base, withoutIntro(old.AsText()), withoutIntro(edited.AsText()))
@@ -136,10 +151,12 @@ func (r *Rule) merge(base string, before, after model.Tuple) (value.Value, *mode
 		return Canonical(value.Text(text)), nil
 	}
 	edited, p := r.Get(after)
-	if p != nil || r.Format == "" && r.Read == nil && before.Get(r.Locals[0]).AsText() == base { // the system had the whole text
+	hadWholeText := r.Format == "" && r.Read == nil && before.Get(r.Locals[0]).AsText() == base
+	if p != nil || hadWholeText {
 		return edited, p
 	}
-	old, _ := r.Get(before) // null if it is unreadable, which restores nothing
+	// If the text before the edit is unreadable, old is null, and no end is restored.
+	old, _ := r.Get(before)
 	if text, ok := restoreEnd(base, old.AsText(), edited.AsText()); ok {
 		return r.canonicalMarkdown(value.Text(text)), nil
 	}
@@ -160,7 +177,8 @@ func withoutIntro(text string) string {
 	return rest
 }
 
-// mergePlain applies an edit of a plain, possibly truncated, rendering to the rich text.
+// mergePlain applies an edit of a plain text, from before to after, to the rich text base. before is the plain rendering of
+// base, which the system may have truncated.
 func mergePlain(base, before, after string) (string, error) {
 	full, err := markup.Write(markup.Plain, base, "")
 	if err != nil {
@@ -182,9 +200,8 @@ func (r *Rule) ForRecord(files markup.Attachments, mentions markup.Mentions) *Ru
 	return &out
 }
 
-// LinkImages returns the write that gives the images the URLs of their
-// attachments. v is the field's value in the pact. The result is nil if no image lacks
-// its URL, or if writing v would change anything else.
+// LinkImages returns the write that gives the images in a rich text the URLs of their attachments. v is the field's value in the
+// pact. The result is nil if no image lacks its URL, or if writing v would change anything else.
 func (r *Rule) LinkImages(v value.Value, local map[string]value.Value) model.Tuple {
 	if len(r.files) == 0 || !r.isText() || !strings.Contains(v.AsText(), markup.AttachmentScheme) {
 		return nil

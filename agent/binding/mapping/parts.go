@@ -15,8 +15,11 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// A rule with Parts converts a structured value with one nested rule for each part. The nested
-// rules see the record's fields, or, if Nested is set, the entries of one local map or item.
+// This file converts structured values: amounts of money, addresses, and items such as the lines of an order. The rule of such a
+// field has one nested rule for each part, in Rule.Parts. decodeParts is the way to the pact, and putParts the way back.
+//
+// The parts may be separate fields of the local record, such as BillingStreet and BillingCity. If Rule.Nested is true, they are
+// instead the entries of one local map, or of each local item.
 
 // decodeParts is Decode for a rule with Parts.
 func (r *Rule) decodeParts(current []value.Value) (value.Value, *model.Problem) {
@@ -43,8 +46,8 @@ func (r *Rule) decodeParts(current []value.Value) (value.Value, *model.Problem) 
 	return Coerce(r.Field.Type, v)
 }
 
-// decodeMap returns the parts that are not empty. With a problem, it still returns those that it
-// could convert.
+// decodeMap converts local values to a map of the pact's parts, and omits the empty parts. If a part cannot be converted,
+// decodeMap returns the first problem together with all the other parts.
 func (r *Rule) decodeMap(local map[string]value.Value) (v value.Value, problem *model.Problem) {
 	parts := make(map[string]value.Value, len(r.Parts))
 	for _, part := range r.Parts {
@@ -59,6 +62,7 @@ func (r *Rule) decodeMap(local map[string]value.Value) (v value.Value, problem *
 	return value.Map(parts), problem
 }
 
+// decodeItems converts a local list of items to the pact's sorted list.
 func (r *Rule) decodeItems(list value.Value) (value.Value, *model.Problem) {
 	local, ok := connectors.ItemsOf(Canonical(list))
 	if !ok {
@@ -103,7 +107,7 @@ func (r *Rule) putMap(v value.Value, local map[string]value.Value) (model.Tuple,
 		e, _ := v.Get(name)
 		if r.Field.Type == pact.TypeMoney && name == pact.PartCurrency {
 			if current, _ := part.Get(model.Pick(local, part.Locals)); v.IsNull() || strings.EqualFold(current.AsText(), e.AsText()) {
-				continue // it is never cleared, because other amounts of the record may depend on it
+				continue // the currency is never cleared, because other amounts of the record may depend on it
 			}
 		}
 		w, p := part.Put(e, local)
@@ -115,7 +119,8 @@ func (r *Rule) putMap(v value.Value, local map[string]value.Value) (model.Tuple,
 	return writes, nil
 }
 
-// putInto returns the local map or item old with the parts of v.
+// putInto writes the parts of v into old, which is a local map or item, and returns the result. changed is true if any part was
+// written.
 func (r *Rule) putInto(v, old value.Value) (next value.Value, changed bool, p *model.Problem) {
 	parts := model.PartsOf(old)
 	local := maps.Clone(parts)
@@ -136,14 +141,15 @@ func (r *Rule) putInto(v, old value.Value) (next value.Value, changed bool, p *m
 	return next, len(writes) > 0, p
 }
 
-// putItems returns the local list old with the items of v. Existing items keep their order, and new
-// ones follow them.
+// putItems returns the local list of items that represents v. old is the current list. Existing items keep their order, new
+// items follow them, and items that v lacks are dropped. changed is true if any item was added, edited or dropped.
 func (r *Rule) putItems(v, old value.Value) (next value.Value, changed bool, p *model.Problem) {
 	local, want := plan.MergeElements(old), plan.MergeElements(v)
 	decoded := make([]value.Value, len(local))
 	for i := range local {
 		decoded[i], _ = r.decodeMap(model.PartsOf(local[i])) // an invalid part is overwritten
 	}
+	// sources has, for each local item, the index of its item in want, or -1 if the item is to be removed.
 	sources := plan.PairItems(r.Field.Key, decoded, want)
 	for j := range want {
 		if !slices.Contains(sources, j) {
@@ -163,7 +169,8 @@ func (r *Rule) putItems(v, old value.Value) (next value.Value, changed bool, p *
 		parts := model.PartsOf(item)
 		for _, part := range r.Parts {
 			if name := part.Locals[0]; local[i].IsNull() && parts[name].IsNull() && (exactRule{part}).defaultsNull() {
-				parts[name] = literal.New(literal.Null, "") // a new row gets the default for a part that is left out
+				// A new row needs an explicit NULL, because a part that is left out gets the column's default.
+				parts[name] = literal.New(literal.Null, "")
 			}
 		}
 		items, changed = append(items, parts), changed || edited
@@ -176,8 +183,8 @@ func (r *Rule) MappedParts() []string {
 	return lists.Map(r.Parts, func(part *Rule) string { return string(part.Field.Name) })
 }
 
-// withoutUnmappedRefs returns v without the references in its items that the rule does not map. The
-// core leaves those as record IDs, which are not valid in a binding.
+// withoutUnmappedRefs clears, in each item of v, the references that the rule does not map. The core converts only mapped
+// references to local keys. It leaves the other references as record IDs, which are not valid in a binding.
 func (r *Rule) withoutUnmappedRefs(v value.Value) value.Value {
 	mapped := r.MappedParts()
 	isUnmapped := func(part *pact.Field) bool { return !slices.Contains(mapped, string(part.Name)) }
@@ -300,7 +307,7 @@ func coerceMoney(v value.Value) (value.Value, *model.Problem) {
 	return value.Map(map[string]value.Value{pact.PartAmount: amount, pact.PartCurrency: value.Text(code)}), nil
 }
 
-// coerceAddress converts a map with the parts of an address, and leaves out the empty ones.
+// coerceAddress converts a map with the parts of an address, and leaves out the empty parts.
 func coerceAddress(v value.Value) (value.Value, *model.Problem) {
 	parts := map[string]value.Value{}
 	for _, name := range v.Keys() {
@@ -319,7 +326,7 @@ func coerceAddress(v value.Value) (value.Value, *model.Problem) {
 	return value.Map(parts), nil
 }
 
-// coerceTextList converts a list of texts, and leaves out the empty ones.
+// coerceTextList converts a list of texts, and leaves out the empty texts.
 func coerceTextList(v value.Value) (value.Value, *model.Problem) {
 	var texts []value.Value
 	for i := range v.Len() {

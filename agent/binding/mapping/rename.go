@@ -8,13 +8,16 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Renames has the current name for each former name of the values of one local field.
+// This file lets a rule keep working after an administrator has renamed a status or another choice. A binding names such values,
+// but it also records their IDs, which a rename does not change.
+
+// Renames maps the former names of a local field's values to their current names.
 type Renames map[string]string
 
-// FindRenames returns the values of f that have been renamed. ids has the id that each name had earlier.
+// FindRenames returns the values of f that have been renamed. ids has the ID that each name had earlier.
 //
-// It ignores a name that f still has, and a new name that ids has for another value. Those ids are probably of another
-// account, from which the binding was copied.
+// A former name that f still has does not count as renamed. Neither does a value whose new name has another ID in ids. In both
+// cases, ids probably comes from another account, from which the binding was copied.
 func FindRenames(ids map[string]string, f *connectors.FieldSchema) Renames {
 	renames, exists, names := Renames{}, map[string]bool{}, map[string]string{}
 	for _, name := range f.Values {

@@ -1,11 +1,11 @@
 // Package mapping converts values between a system's local fields and a pact's fields.
 //
-// A Rule maps one field and a CollectionRule maps one child collection. Package binding builds
-// and validates them from a binding file. The conversions cover tables, expressions, people, sets,
-// structured values, rich text formats and length limits. They are pure functions. A value that cannot be converted
-// results in a model.Problem, which quotes no field values other than those looked up in a table.
+// A [Rule] maps one field, such as a ticket's status. A [CollectionRule] maps one child collection, such as the comments.
+// Package binding builds and validates both kinds of rule from a binding file. The conversions cover tables, expressions,
+// people, sets, structured values, rich text formats and length limits. All conversions are pure functions.
 //
-// Within agent, it may import core/... and expr.
+// A value that cannot be converted results in a model.Problem. The problem quotes a field's value only if the value was looked
+// up in a table.
 package mapping
 
 import (
@@ -25,6 +25,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"
 )
+
+// This file converts the value of one field. Rule.Get converts local values to the pact's value, for sending. Rule.Put converts
+// a received value to the local values to write. Both handle the common cases here, and call other files for sets, structured
+// values, SQL columns and rich text.
+//
+// Most statuses and priorities are mapped by a table, which has two kinds of rows. A list gives the local values for one value
+// of the pact, as in `done: [Closed, Rejected]`. A pair is an exception that connects one local value directly with one value of
+// another system, such as Redmine's Rejected with Jira's Won't Do. The pact's value for a pair is a pact.OwnValue, such as
+// "done/redmine/Rejected". Its general value is "done".
 
 // Direction specifies in which direction a field syncs.
 type Direction string
@@ -50,62 +59,113 @@ const (
 // Rule maps one pact field to one or more local fields, by a table, by read and write expressions,
 // or by direct conversion. It must not be modified after its first use.
 type Rule struct {
-	Field          *pact.Field
-	Checker        pact.Checker
-	Path           string // of the rule in the binding file
-	Locals         []string
-	Direction      Direction
-	KeepUnmapped   bool          // an unmapped value leaves the field unchanged and opens only a quiet hold
-	ClearUnmapped  bool          // an unmapped value is treated as empty
-	ByCategory     bool          // an unmapped local value is read like the others of its category
-	Default        value.Value   // the pact value of empty local fields
-	Format         markup.Format // of the local text; "" means no conversion
-	FormatOverride markup.Format // the binding's format key, or ""
-	Zone           *time.Location
-	WallZone       *time.Location // Field.Zone, or nil
-	People         *People        // nil if every person has one address
-	Fallback       string         // the local user who stands in for an unknown person, or ""
-	Table          *Table
-	ExplicitTable  bool              // Table is written in the file
-	IDs            map[string]string // the system's id of each name in Table; see FindRenames
-	Reapply        bool              // a changed pair of values also applies to existing records
-	Except         map[string]bool   // set elements that do not sync
-	// Reserved, if not nil, reports the local elements of a set that do not sync because they select
-	// records for another pact.
-	Reserved      func(element string) bool
-	Read          *expr.Program
-	Write         *expr.Program
-	With          map[string]map[string]value.Value // constants for empty local fields, by pact value
-	Matched       []string                          // the local fields that the binding's match reads; With replaces their values
-	ViaTransition bool                              // via: transition
-	Workflow      connectors.Workflow               // the binding's workflow key
-	Debounce      time.Duration
-	Currency      string  // of a money field whose local field has only the amount
-	OptOut        bool    // Table is the result of OptOutTable
-	Parts         []*Rule // one for each mapped part of a money value, an address or an item
-	Nested        bool    // the Locals of Parts are inside the only local field, not fields of the record
-	IsPart        bool    // the rule is among the Parts of another
+	// Field is the pact's definition of the field.
+	Field *pact.Field
+	// Checker validates a pact value against Field.
+	Checker pact.Checker
+	// Path is the rule's place in the binding file, such as "/fields/status".
+	Path string
+	// Locals lists the names of the local fields. Most rules have only one local field.
+	Locals    []string
+	Direction Direction
+	// KeepUnmapped is true if a value without a mapping leaves the field unchanged, and opens at most a quiet hold.
+	KeepUnmapped bool
+	// ClearUnmapped is true if a value without a mapping is treated as empty.
+	ClearUnmapped bool
+	// ByCategory is true if a local value that Table lacks is read like the other values of its category. A new status In Review
+	// is then read like In Progress.
+	ByCategory bool
+	// Default is the pact value to send if the local fields are empty.
+	Default value.Value
+	// Format is the markup of the local text, such as HTML. If it is "", the text is not converted.
+	Format markup.Format
+	// FormatOverride is the value of the rule's key `format`, or "". It takes precedence over the format that the connector
+	// reports.
+	FormatOverride markup.Format
+	// Zone is the time zone for converting between the pact's date and a local field that stores a time.
+	Zone *time.Location
+	// WallZone is the parsed Field.Zone. It is nil unless the field has the times of an SQL column that stores no zone.
+	WallZone *time.Location
+	// People gives the local names of people. It is nil if every person has the same e-mail address here as in the pact.
+	People *People
+	// Fallback is the local user who stands in for a person whom the system does not know, or "".
+	Fallback string
+	// Table maps between pact values and local values. It is nil if the rule has no table.
+	Table *Table
+	// ExplicitTable is true if Table is written in the file. An enum without the key `map` gets a table that maps each value to
+	// itself.
+	ExplicitTable bool
+	// IDs has the system's ID for each local name in Table. FindRenames uses the IDs to follow a status that has been renamed.
+	IDs map[string]string
+	// Reapply is true if a changed pair of values also applies to existing records, and not only from a record's next change.
+	Reapply bool
+	// Except has the elements of a set that do not sync in either direction.
+	Except map[string]bool
+	// Reserved reports whether a local element of a set, such as a label, selects records for another pact. A reserved element
+	// does not sync. Reserved may be nil.
+	Reserved func(element string) bool
+	// Read is the expression that computes the pact value from the local values, or nil.
+	Read *expr.Program
+	// Write is the expression that computes the local values from the pact value, or nil. A rule that has Write but no Read is
+	// called derived.
+	Write *expr.Program
+	// With has constants to write to other local fields, by pact value and then by local field. For example, writing the status
+	// "done" may also fill an empty resolution with "Fixed".
+	With map[string]map[string]value.Value
+	// Matched lists the local fields that the binding's match reads. A constant of With overwrites these fields even if they are
+	// filled.
+	Matched []string
+	// ViaTransition is true if the status cannot be set directly, and must be changed step by step along the workflow.
+	ViaTransition bool
+	// Workflow has the transitions that the rule lists under its key `workflow`.
+	Workflow connectors.Workflow
+	// Debounce is how long a local value must stay unchanged before it is sent.
+	Debounce time.Duration
+	// Currency is the fixed currency of a money field whose local field has only the amount, or "".
+	Currency string
+	// OptOut is true if a consent is stored as a boolean in which true means unsubscribed. Table is then the result of
+	// OptOutTable.
+	OptOut bool
+	// Parts has one rule for each mapped part of a money value, an address or an item.
+	Parts []*Rule
+	// Nested is true if the Locals of Parts name entries inside this rule's only local field. Otherwise they name fields of the
+	// record.
+	Nested bool
+	// IsPart is true if this rule is among the Parts of another rule.
+	IsPart bool
 	// SafetyStock is subtracted from a counter when it is written. Get does not add it, because the
 	// agent sends only the differences between local numbers. It is in the units of Scale.
 	SafetyStock int64
-	Scale       pact.Scale // of a counter
-	// Needs has what the Write of a derived rule reads of the shared record.
+	// Scale is the number of decimal places of a counter.
+	Scale pact.Scale
+	// Needs lists the other shared fields that the Write expression of a derived rule reads.
 	Needs model.Needs
-	// Inputs lists the local fields that Read gets through other variables than `it`. They are among Locals, so that
-	// their edits are captured. The last Added of Locals are there only for that reason.
+	// Inputs lists the local fields that Read gets through variables other than `it`, as in record.NAME. These fields are also
+	// in Locals, so that their edits are captured.
 	Inputs []string
-	Added  int
+	// Added is the number of fields at the end of Locals that are there only because they are Inputs.
+	Added int
 
-	// ForField sets limit, syntax, localKind, account and isKey, and ForRecord sets files and mentions.
-	limit     limit
-	syntax    connectors.Syntax
+	// ForField sets the next five fields from the system's schema.
+	//
+	// limit is the length limit of the local text.
+	limit limit
+	// syntax restricts the characters of the local text.
+	syntax connectors.Syntax
+	// localKind is the type of the local field.
 	localKind connectors.FieldKind
-	account   *connectors.FieldSchema
-	isKey     bool
-	files     markup.Attachments
-	mentions  markup.Mentions
-	formats   map[string]markup.Format // see ForInputs
-	renames   Renames                  // see WithRenames
+	// account describes the local field as the connected account has it, or is nil.
+	account *connectors.FieldSchema
+	// isKey is true if the field is part of the natural key.
+	isKey bool
+	// files has the attachments of one record, which its rich text may display. ForRecord sets it.
+	files markup.Attachments
+	// mentions has the people who are mentioned in one record. ForRecord sets it.
+	mentions markup.Mentions
+	// formats has the markup of each field in Inputs. ForInputs sets it.
+	formats map[string]markup.Format
+	// renames has the current names of the local values that have been renamed. WithRenames sets it.
+	renames Renames
 }
 
 // Get converts local values to the pact's value and validates it.
@@ -211,7 +271,7 @@ func (r *Rule) unmapped(message string) *model.Problem {
 	return p
 }
 
-// unmappedLocal is like unmapped, and names the local value so that an operator can add its row.
+// unmappedLocal is like unmapped, for a local value. The problem names the value, so that an operator can add a row for it.
 func (r *Rule) unmappedLocal(message string, current []value.Value) *model.Problem {
 	const bytesMax = 200
 	p := r.unmapped(message)
@@ -221,8 +281,8 @@ func (r *Rule) unmappedLocal(message string, current []value.Value) *model.Probl
 	return p
 }
 
-// readInput returns `it` for a read expression: {value: v} for one local field, or each field under
-// its name. Empty fields are omitted.
+// readInput returns the variable `it` for a read expression. With one local field, the expression sees it.value. With several
+// local fields, it sees each field as it.NAME. Empty fields are omitted.
 func (r *Rule) readInput(current []value.Value) value.Value {
 	m := make(map[string]value.Value, len(current))
 	for i, v := range current {
@@ -237,9 +297,11 @@ func (r *Rule) readInput(current []value.Value) value.Value {
 	return value.Map(m)
 }
 
-// Put returns the local values to write for the pact's value v. local holds the current values, or
-// is nil before a create. The result has only the fields that differ. For a create, it has no empty
-// ones, except for columns that would get a default instead. It is empty if local already stands for v.
+// Put returns the local values to write for the pact's value v. local holds the record's current values, or is nil before a
+// create.
+//
+// The result has only the fields that must change, so it is empty if the current values already stand for v. For a create, the
+// result omits empty fields. The exception is an SQL column with a default, which needs an explicit null.
 func (r *Rule) Put(v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if IsDerived(r) {
 		return Derive(r, v, model.Inputs{}, local)
@@ -282,7 +344,8 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (model.Tuple, *m
 	return changes(r, v, out, local), nil
 }
 
-// Known returns v, unless it is a pact.OwnValue for which the rule has no row. Then it returns its general value.
+// Known returns the form of v that the rule can write. That is usually v itself. If v is a pact.OwnValue for which the table has
+// no row, such as "done/redmine/Rejected", Known returns the general value, "done".
 func (r *Rule) Known(v value.Value) value.Value {
 	if r.Table != nil {
 		if _, ok := r.Table.Write(v); ok {
@@ -292,14 +355,19 @@ func (r *Rule) Known(v value.Value) value.Value {
 	return r.Field.General(v)
 }
 
-// isRefused reports whether the local field is not on the screen for a write. Checks.CheckSchema reports that once, instead
-// of a hold for each record. The elements of a set are converted in the same way for a create and an update.
+// isRefused reports whether the system would refuse the write because the local field is not on its edit screen. A nil local
+// means a create, which is refused only if the create screen lacks the field too. A set is refused even in a create, because its
+// elements are converted in the same way for a create and an update.
+//
+// Put skips a refused field without a problem. Checks.CheckSchema in package binding warns once, instead of a hold for each
+// record.
 func isRefused(r *Rule, local map[string]value.Value) bool {
 	f := r.account
 	return f != nil && f.NoUpdate && (f.NoCreate || local != nil || r.Field.Type.IsSet())
 }
 
-// changes returns the result of Put for v, given its value for each local field.
+// changes returns the result of Put for the pact's value v. out has the wanted value of each local field. The result has the
+// fields in which local differs from out, and the constants of r.With that go with v.
 func changes(r *Rule, v value.Value, out []value.Value, local map[string]value.Value) model.Tuple {
 	writes := make(model.Tuple, 0, len(out))
 	for i, name := range r.Locals {
@@ -316,7 +384,9 @@ func changes(r *Rule, v value.Value, out []value.Value, local map[string]value.V
 	return writes
 }
 
-// keeps reports whether local values, which read as current, need no write when v is received.
+// keeps reports whether the local values can stay as they are when v is received. current is the pact value that the local
+// values read as. They usually stay if current equals v. With a table, they may also stay because they stand for several pact
+// values, and Table.keeps alone decides about a local value that is in a pair.
 func keeps(r *Rule, v, current value.Value, local model.Tuple) bool {
 	if r.Table == nil {
 		return current.Equal(v)
@@ -334,7 +404,8 @@ func Translates(r *Rule) bool {
 // IsUnwritable reports whether the system refuses updates of the local field.
 func IsUnwritable(r *Rule) bool { return r.account != nil && r.account.NoUpdate }
 
-// tupleOf returns the values of the rule's local fields, as a table has them.
+// tupleOf returns the values of the rule's local fields in the form in which the table lists them: in the order of r.Locals,
+// under their current names, and without markup.
 func (r *Rule) tupleOf(local model.Tuple) []value.Value {
 	tuple := make([]value.Value, len(r.Locals))
 	for i, name := range r.Locals {
@@ -343,7 +414,8 @@ func (r *Rule) tupleOf(local model.Tuple) []value.Value {
 	return tuple
 }
 
-// Meanings returns all values of an enum that the local values stand for in the rule's table.
+// Meanings returns all values of an enum that the local values stand for in the rule's table. For example, a status Pending may
+// be listed under both open and in_progress.
 func (r *Rule) Meanings(local model.Tuple) (all []value.Value) {
 	if r.Table == nil || r.Field.Type != pact.TypeEnum {
 		return nil
@@ -357,7 +429,8 @@ func (r *Rule) Meanings(local model.Tuple) (all []value.Value) {
 	return all
 }
 
-// Paired reports whether a RowSend reads the local values. listed is the value of the list that has them, or null.
+// Paired reports in ok whether the local values are sent as the value of a pair, by a row of the kind RowSend. listed is the
+// pact value that they would be sent as without the pair, or null if no list has them.
 func Paired(r *Rule, local model.Tuple) (listed value.Value, ok bool) {
 	if r.Table == nil {
 		return listed, false
@@ -367,7 +440,11 @@ func Paired(r *Rule, local model.Tuple) (listed value.Value, ok bool) {
 	return r.Table.FirstList(tuple), ok
 }
 
-// constantsOf returns the constants that go with v. A pair has those of the list with its local value, besides its own.
+// constantsOf returns the constants that are written together with the pact value v, by local field.
+//
+// If the row of v is a pair, v also inherits the constants of the list that contains the pair's local value. For example, a pair
+// writes the status Closed, and Closed is listed under done. The pair then also writes the resolution that r.With has for done.
+// If both have a constant for the same field, the pair's constant wins.
 func constantsOf(r *Rule, v value.Value) map[string]value.Value {
 	own := r.With[v.AsText()]
 	if r.Table == nil {
@@ -391,8 +468,12 @@ func (r *Rule) addConstants(writes *model.Tuple, v value.Value, local map[string
 	}
 }
 
-// isUnfilled reports whether a local field is empty, or has a constant that the rule writes with some value. A
-// field of the match counts too: it is never empty, and its constant exists to move the record to another binding.
+// isUnfilled reports whether a constant of r.With may overwrite the local field name, whose value is current. That is so in
+// three cases:
+//   - The field is empty.
+//   - The field has a constant that the rule writes with some pact value, so the agent has probably filled it.
+//   - The binding's match reads the field. Such a field is never empty, and its constant exists to move the record to another
+//     binding.
 func (r *Rule) isUnfilled(name string, current value.Value) bool {
 	for _, constants := range r.With {
 		if constant, ok := constants[name]; ok && SameLocal(current, constant) {
@@ -402,9 +483,10 @@ func (r *Rule) isUnfilled(name string, current value.Value) bool {
 	return model.IsEmpty(current) || slices.Contains(r.Matched, name)
 }
 
-// Encode converts a pact value to one value per local field. Null clears the fields unless the
-// table has a row for it. If a row maps empty fields to a value, a written null reads back as that
-// value. The core does not send that as an edit, because it keeps the read-back in the shadow.
+// Encode converts a pact value to one value per local field. Null clears the fields, unless the table has a row for null.
+//
+// If a row maps empty fields to a pact value, a written null reads back as that value. The core does not send this difference as
+// an edit, because it keeps the read-back in the shadow.
 func (r *Rule) Encode(v value.Value) ([]value.Value, *model.Problem) {
 	switch {
 	case r.Table != nil:
@@ -432,7 +514,7 @@ func (r *Rule) Encode(v value.Value) ([]value.Value, *model.Problem) {
 	return make([]value.Value, len(r.Locals)), nil
 }
 
-// nameOf returns a pact value as users know it.
+// nameOf returns a pact value as users know it, such as "Rejected" for "done/redmine/Rejected".
 func nameOf(r *Rule, v value.Value) value.Value {
 	if own, ok := r.Field.OwnValue(v.AsText()); ok {
 		return value.Text(own.Name)
@@ -440,8 +522,8 @@ func nameOf(r *Rule, v value.Value) value.Value {
 	return v
 }
 
-// encodePerson returns the local name of a person. A person without a row keeps the address, unless
-// the table gives that address to another person.
+// encodePerson returns the local name of the person whose e-mail address is v. A person without a row in the people table is
+// written as that address. If the table has the address as the local name of somebody else, the person counts as unmapped.
 func (r *Rule) encodePerson(v value.Value) ([]value.Value, *model.Problem) {
 	if name, ok := r.People.Table.Write(v); ok {
 		return slices.Clone(name), nil
@@ -452,6 +534,7 @@ func (r *Rule) encodePerson(v value.Value) ([]value.Value, *model.Problem) {
 	return []value.Value{v}, nil
 }
 
+// evalWrite evaluates a write expression on v, and returns one value per local field.
 func (r *Rule) evalWrite(write *expr.Program, v value.Value) ([]value.Value, *model.Problem) {
 	out, p := write.EvalExact(v)
 	if p != nil {
@@ -473,7 +556,7 @@ func allNull(vs []value.Value) bool {
 	return !slices.ContainsFunc(vs, func(v value.Value) bool { return !Canonical(v).IsNull() })
 }
 
-// IsWriteOnly reports whether v has a row that reads back as another value.
+// IsWriteOnly reports whether the table writes v as a local value that reads back as another pact value.
 func (r *Rule) IsWriteOnly(v value.Value) bool {
 	if r.Table == nil {
 		return false
@@ -483,8 +566,9 @@ func (r *Rule) IsWriteOnly(v value.Value) bool {
 	return ok && !read.Equal(v)
 }
 
-// IntermediateWrite returns the write for a status on a transition path, with the constants of
-// its row. local holds the current values. The status is written as a number if it is one there.
+// IntermediateWrite returns the write for a status that a ticket passes on its way to another status. The write includes the
+// constants that go with the status. local holds the ticket's current values. If the current status is a number, the new status
+// is written as a number too.
 func (r *Rule) IntermediateWrite(status string, local map[string]value.Value) model.Tuple {
 	writes := model.Tuple{{Name: r.Locals[0], Value: value.Text(status)}}
 	if n, err := strconv.ParseInt(status, 10, 64); err == nil && local[r.Locals[0]].Kind() == value.KindInt {

@@ -11,7 +11,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// decodeElement converts a local element to the pact's. ok is false if the element does not sync.
+// This file converts sets, such as the labels of a ticket, element by element. An element without a row in the rule's table maps
+// to itself. Some elements do not sync at all (see Rule.Except and Rule.Reserved), and a write leaves them in place.
+
+// decodeElement converts a local element to the pact's element. ok is false if the element does not sync.
 func (r *Rule) decodeElement(local string) (text string, ok bool) {
 	local = strings.TrimSpace(Canonical(value.Text(local)).AsText())
 	if r.Except[local] || r.isReserved(local) {
@@ -25,8 +28,8 @@ func (r *Rule) decodeElement(local string) (text string, ok bool) {
 	return local, local != ""
 }
 
-// encodeElement converts a pact element to the local one, which is adapted to the system's syntax unless
-// the table has a row for it. ok is false if the element does not sync.
+// encodeElement converts a pact element to a local element. Unless the table has a row for the element, it is adapted to the
+// system's syntax and length limit, so that "needs review" may become "needs_review". ok is false if the element does not sync.
 func (r *Rule) encodeElement(text string) (local string, ok bool) {
 	if r.Table != nil {
 		if out, ok := r.Table.Write(value.Text(text)); ok {
@@ -60,8 +63,8 @@ func (r *Rule) getSet(current value.Value) (value.Value, *model.Problem) {
 	return SetOf(out), nil
 }
 
-// putSet keeps the local elements that do not sync or that represent an element of v, and adds the
-// missing ones.
+// putSet is Put for a set. It keeps the local elements that do not sync or that represent an element of v. It removes the other
+// local elements, and adds the elements of v that are missing.
 func (r *Rule) putSet(v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if err := CheckValue(r.Checker, r.Field, v); err != nil {
 		return nil, invalidValue(err)

@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// adapt returns the form of text that a field with syntax s accepts, apart from its length. A text that
-// the field accepts is returned unchanged.
+// adapt changes text so that a field with the syntax s accepts it, as when a label must not contain spaces. It does not shorten
+// the text. A text that the field accepts is returned unchanged.
 func adapt(s connectors.Syntax, text string) string {
 	if s == (connectors.Syntax{}) {
 		return text
@@ -45,10 +45,13 @@ func adapt(s connectors.Syntax, text string) string {
 // joins or modifies emoji.
 func isEmoji(c rune) bool {
 	const joiner, keycap, emojiStyle = 0x200D, 0x20E3, 0xFE0F
-	return c > 0xFFFF || c >= 0x2300 && c <= 0x2BFF && unicode.Is(unicode.So, c) || c == joiner || c == keycap || c == emojiStyle
+	isOlderEmoji := c >= 0x2300 && c <= 0x2BFF && unicode.Is(unicode.So, c)
+	isModifier := c == joiner || c == keycap || c == emojiStyle
+	return c > 0xFFFF || isOlderEmoji || isModifier
 }
 
-// withoutEmoji returns the words of text, or its code points if it has only emoji.
+// withoutEmoji returns the words of text without its emoji. If text has only emoji, it returns their code points, such as
+// "U+1F44D".
 func withoutEmoji(text string) string {
 	words := strings.FieldsFunc(text, func(c rune) bool { return isEmoji(c) || unicode.IsSpace(c) })
 	if len(words) == 0 {

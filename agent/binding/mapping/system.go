@@ -10,8 +10,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// ForField returns a copy of r that uses the type, text format, syntax and length limit of the local
-// field f. A field of the natural key is never adapted, because it could then identify another record.
+// This file adapts a rule to the system that it is used with. A binding file does not say that Jira's summary has at most 255
+// characters, or which markup a description uses. ForField takes these facts from the system's schema.
+
+// ForField returns a copy of r that uses the type, text format, syntax and length limit of the local field f. isKey is true if
+// the field is part of the natural key. The text of a key is never shortened or adapted to the syntax, because it could then
+// identify another record.
 func (r *Rule) ForField(f connectors.FieldSchema, isKey bool) *Rule {
 	out := *r.ForParts(f.Items)
 	out.localKind = f.Kind
@@ -38,13 +42,15 @@ func (r *Rule) ForField(f connectors.FieldSchema, isKey bool) *Rule {
 	return &out
 }
 
-// isText reports whether the rule maps a free text, which is not exact, to one local field.
+// isText reports whether the rule maps a text or rich text to one local field, without a table. It is false for an exact field,
+// which copies an SQL column unchanged.
 func (r *Rule) isText() bool {
 	return (r.Field.Type == pact.TypeText || r.Field.Type == pact.TypeRichText) && !r.Field.Exact && r.Table == nil && len(r.Locals) == 1
 }
 
-// forValue returns the rule that reads v, and the text of v. They differ from r and v only if the
-// connector tagged v with its own format; see connectors.Formatted.
+// forValue returns the rule with which to read the local value v, and the value to give it. These are usually r and v. A
+// connector may tag a single value with a format of its own, such as an HTML e-mail in a plain text field (see
+// connectors.Formatted). forValue then removes the tag, and returns either a rule for that format or the value as plain text.
 func (r *Rule) forValue(v value.Value) (*Rule, value.Value) {
 	text, format, ok := connectors.SplitFormatted(v)
 	if !ok || r.Field.Type == pact.TypeJSON {

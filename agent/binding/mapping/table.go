@@ -6,8 +6,18 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Table maps pact values to tuples of local values. Several tuples may read as one value, but each
-// value writes one tuple.
+// This file implements the key `map` of a rule, which pairs the pact's values with local values:
+//
+//	map:
+//	  open: [New, Reopened]
+//	  done: [Closed, Rejected]
+//
+// A tuple has one value for each local field of the rule. Most rules have one local field, so a tuple is usually a single
+// status. To read a tuple is to convert it to the pact's value, and to write is the reverse. An ordinary row, like the two
+// above, is called a list.
+
+// Table maps pact values to tuples of local values. Several tuples may read as the same pact value, but each pact value writes
+// only one tuple.
 type Table struct {
 	Rows   []Row
 	reads  map[string]value.Value   // by tuple key
@@ -16,23 +26,36 @@ type Table struct {
 
 // Row is a pact value with its local tuples.
 type Row struct {
-	Value  value.Value
-	Tuples [][]value.Value // the first is written
+	Value value.Value
+	// Tuples is never empty. The first tuple is written when Value is received.
+	Tuples [][]value.Value
 	Kind   RowKind
-	Path   string
+	// Path is the row's place in the binding file.
+	Path string
 }
 
-// RowKind is the key in a row such as {write: VALUE}, which has one tuple.
+// RowKind is the key in a row such as {write: VALUE}, or "" for a list. A row with a key has exactly one tuple.
 type RowKind string
 
-// The kinds of rows. RowSend in one system and RowSet in another pair two values directly, by a pact.OwnValue of the first.
-// They are exceptions to the lists, which stay as they are, so that a pair changes neither the other values
-// nor the opposite direction.
+// The kinds of rows.
+//
+// A RowSend in one system and a RowSet in another system form a pair, which connects two local values directly. The pact
+// value of both rows is a pact.OwnValue of the sending system:
+//
+//	done/redmine/Rejected: {send: Rejected}  # in Redmine's binding
+//	done/redmine/Rejected: {set: Won't Do}   # in Jira's binding
+//
+// A pair is an exception to the lists, which stay as they are. So it affects neither other values nor the opposite direction.
 const (
-	RowList  RowKind = ""      // all tuples are read
-	RowWrite RowKind = "write" // the tuple is not read, and the others of its list stay
-	RowSet   RowKind = "set"   // the tuple is not read, and replaces the others of its list
-	RowSend  RowKind = "send"  // the tuple is read by this row, although a list has it
+	// RowList is an ordinary row. All its tuples are read as the row's value.
+	RowList RowKind = ""
+	// RowWrite is a row whose tuple is written but not read. If a ticket already has another tuple of the list that contains the
+	// written tuple, the ticket stays as it is.
+	RowWrite RowKind = "write"
+	// RowSet is like RowWrite, but its tuple is written even if the ticket has another tuple of the same list.
+	RowSet RowKind = "set"
+	// RowSend is a row whose tuple is read as this row's value, although a list contains the tuple too.
+	RowSend RowKind = "send"
 )
 
 // RowKeys returns the kinds besides RowList.
@@ -47,7 +70,8 @@ func (r Row) has(tuple []value.Value) bool {
 // IsRead reports whether the row's tuples are sent as its value.
 func (r Row) IsRead() bool { return r.Kind == RowList || r.Kind == RowSend }
 
-// NewTable indexes rows. If several rows list a tuple, it reads as the first; see Lists.
+// NewTable indexes rows. If several lists have the same tuple, the tuple reads as the value of the first list. A RowSend takes
+// precedence over all lists.
 func NewTable(rows []Row) *Table {
 	t := &Table{Rows: rows, reads: map[string]value.Value{}, writes: map[string][]value.Value{}}
 	for _, r := range rows {
@@ -79,8 +103,8 @@ func (t *Table) Write(v value.Value) ([]value.Value, bool) {
 	return slices.Clip(tuple), ok
 }
 
-// Lists reports whether a tuple stands for the value of row: the row has it or, if the row is write-only, a
-// row that reads the written tuple does.
+// Lists reports whether a tuple stands for the value of row. That is usually so if the row has the tuple. A row that is only
+// written borrows the tuples of the first list that contains its written tuple.
 func (t *Table) Lists(row Row, tuple []value.Value) bool {
 	if list, ok := t.find(RowList, row.Tuples[0]); ok && !row.IsRead() {
 		row = list
@@ -102,7 +126,7 @@ func (t *Table) FirstList(tuple []value.Value) value.Value {
 	return list.Value
 }
 
-// IsPaired reports whether a pair sends or sets a tuple.
+// IsPaired reports whether a tuple is in a row of the kind RowSend or RowSet.
 func (t *Table) IsPaired(tuple []value.Value) bool {
 	return slices.ContainsFunc(t.Rows, func(r Row) bool { return r.isPair() && r.has(tuple) })
 }
@@ -115,16 +139,22 @@ func (t *Table) row(v value.Value) (Row, bool) {
 	return Row{}, false
 }
 
-// keeps reports whether a tuple needs no write when v is received. That is so if it stands for v, unless either
-// is part of a pair, or it is the first of another list, which lacks the tuple that v writes.
+// keeps reports whether a ticket that has the given tuple needs no write when v is received.
+//
+// No write is needed if the tuple is the very tuple that v writes. Another tuple that stands for v usually stays too: with
+// `done: [Closed, Rejected]`, a rejected ticket stays rejected. Such a tuple is overwritten in two cases:
+//   - The row of v is a pair, or the tuple is in a pair.
+//   - Another list writes the tuple, and lacks the tuple that v writes. With `waiting: [Pending]` and
+//     `in_progress: [Working, Pending]`, receiving in_progress changes Pending to Working.
 func (t *Table) keeps(v value.Value, tuple []value.Value) bool {
 	row, ok := t.row(v)
 	if !ok || !t.Lists(row, tuple) {
 		return false
 	}
-	return sameTuple(row.Tuples[0], tuple) || !row.isPair() && !t.IsPaired(tuple) && !slices.ContainsFunc(t.Rows, func(r Row) bool {
+	isOtherListThatWritesTuple := func(r Row) bool {
 		return sameTuple(r.Tuples[0], tuple) && r.Kind == RowList && !r.has(row.Tuples[0])
-	})
+	}
+	return sameTuple(row.Tuples[0], tuple) || !row.isPair() && !t.IsPaired(tuple) && !slices.ContainsFunc(t.Rows, isOtherListThatWritesTuple)
 }
 
 func sameTuple(a, b []value.Value) bool { return slices.EqualFunc(a, b, SameLocal) }
@@ -141,7 +171,7 @@ func appendTuple(b []byte, tuple []value.Value) []byte {
 	return b
 }
 
-// HasLabel reports whether a list has label in column i.
+// HasLabel reports whether some list has the local value label for the rule's i-th local field.
 func (t *Table) HasLabel(i int, label string) bool {
 	return slices.ContainsFunc(t.Rows, func(r Row) bool {
 		return r.Kind == RowList && slices.ContainsFunc(r.Tuples, func(tuple []value.Value) bool {

@@ -14,6 +14,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value/align"
 )
 
+// This file handles a system that stores only the start of a long text. limit.render shortens a received text so that it fits.
+// If a user then edits the shortened text, restoreEnd appends the missing end again, so that the edit does not delete the end at
+// the other sites. Some systems also cut a text by themselves, and findCut recognizes both kinds of cut.
+
 // limit bounds the length of a text. Zero means no bound.
 type limit struct {
 	characters, bytes int
@@ -36,9 +40,10 @@ func (l limit) cut(text string) string {
 
 func (l limit) allows(text string) bool { return l == limit{} || len(l.cut(text)) == len(text) }
 
-// render writes CommonMark in a format, within the limit. current is the text that it replaces. A
-// text that is too long loses its end and gets the suffix instead. The source is cut, not the
-// result, because half of an HTML tag, an ADF document or an escape sequence is not safe to write.
+// render converts markdown to a format, within the limit. visible is the local text that the result replaces.
+//
+// A text that is too long loses its end, and gets suffix instead. render cuts the CommonMark and not the converted text, because
+// half of an HTML tag, an ADF document or an escape sequence is not safe to write.
 func (l limit) render(format markup.Format, files markup.Attachments, markdown, visible, suffix string) (string, error) {
 	write := func(source string) (string, error) {
 		if format == "" {
@@ -50,7 +55,8 @@ func (l limit) render(format markup.Format, files markup.Attachments, markdown, 
 	if err != nil || l.allows(full) {
 		return full, err
 	}
-	if !l.allows(strings.Repeat(suffix, 4)) { // the mark would take the place of the text
+	// In a very short field, the suffix would leave too little room for the text.
+	if !l.allows(strings.Repeat(suffix, 4)) {
 		suffix = ""
 	}
 	if suffix == "" && (format == "" || format == markup.Plain) {
@@ -68,8 +74,8 @@ func (l limit) render(format markup.Format, files markup.Attachments, markdown, 
 	return longest, nil
 }
 
-// cutAtBreak returns a prefix of at most n < len(text) bytes. It ends with a line or
-// else a word if that loses little, so that links and emphasis stay whole.
+// cutAtBreak returns a prefix of text with at most n bytes. n must be less than len(text). The prefix ends at the end of a line,
+// or else of a word, if that costs at most an eighth of n. This keeps links and emphasis whole.
 func cutAtBreak(text string, n int) string {
 	for _, separator := range []byte{'\n', ' '} {
 		if at := strings.LastIndexByte(text[:n+1], separator); at >= n-n/8 {
@@ -133,20 +139,22 @@ func (r *Rule) Clipped(local model.Tuple) (v value.Value, ok bool) {
 type cutPoint struct {
 	// rest is the part of the full text that is not stored.
 	rest string
-	// trailer is the text that the system stores in its place: an ellipsis, or closing markup.
+	// trailer is the text that the system stores in place of rest, such as an ellipsis or closing markup.
 	trailer string
 }
 
 // maxTrailerBytes is enough for a notice such as "... [message truncated]".
 const maxTrailerBytes = 32
 
-// findCut reports whether visible is the start of full. Only letters and digits are compared,
-// because a system that truncates may also change case, spaces and markup.
+// findCut reports whether visible is a truncated form of full, and where the cut is. Only letters and digits are compared,
+// because a system that truncates may also change case, spaces and markup. visible may end with model.ShortenedMark, or with a
+// short notice in brackets that the system has added.
 func findCut(full, visible string) (cut cutPoint, ok bool) {
 	if start, mark, found := cutMark(visible); found {
 		cut, ok = findCut(full, start)
 		cut.trailer += mark
-		rest, _, _ := cutMark(cut.rest) // full may be a beginning too
+		// full may end with the mark too. The mark alone does not count as a missing end.
+		rest, _, _ := cutMark(cut.rest)
 		return cut, ok && strings.TrimLeftFunc(rest, isSeparator) != ""
 	}
 	if rest, isPrefix := strings.CutPrefix(full, visible); isPrefix {
@@ -171,17 +179,19 @@ func isBracketed(trailer string) bool { return strings.ContainsAny(trailer, "[(<
 
 func isSeparator(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsNumber(c) }
 
-// restoreEnd applies an edit of a truncated text to the full text. before is the text that the
-// system stored for full, and after is the edited text. The end that the user could not see is
-// kept, unless the edit replaced most of the text including its last words. ok is false if there is
-// nothing to restore.
+// restoreEnd applies an edit of a truncated text to the full text. before is the text that the system stored for full, and after
+// is the edited text.
+//
+// The end that the user could not see is usually kept. It is dropped if the edit replaced most of the text, including its last
+// words. ok is false in that case, and also if before is not truncated.
 func restoreEnd(full, before, after string) (restored string, ok bool) {
 	cut, ok := findCut(full, before)
 	if !ok {
 		return "", false
 	}
 	if hasMark(cut.trailer) {
-		if at := strings.LastIndex(after, cut.trailer); at >= 0 { // the mark stands for the rest, also if a user wrote below it
+		// The missing end takes the place of the mark, even if the user has written more text below the mark.
+		if at := strings.LastIndex(after, cut.trailer); at >= 0 {
 			return after[:at] + cut.rest + after[at+len(cut.trailer):], true
 		}
 		after = withoutMark(after)
@@ -201,7 +211,8 @@ func restoreEnd(full, before, after string) (restored string, ok bool) {
 	return joinRest(before, after, cut.rest), true
 }
 
-// withoutMark removes the mark from an edited text, or the part of it that a system has not cut off.
+// withoutMark removes model.ShortenedMark from an edited text. If the system has cut through the mark, it removes the remaining
+// piece.
 func withoutMark(text string) string {
 	if at := strings.LastIndex(text, model.ShortenedMark); at >= 0 {
 		return strings.TrimRight(text[:at], " \n") + text[at+len(model.ShortenedMark):]
@@ -220,8 +231,8 @@ func commonEnding(before, after string) string {
 	return after[sort.Search(len(after), func(n int) bool { return strings.Contains(before, after[n:]) }):]
 }
 
-// pushedOut returns the end of before that an insertion has pushed over the system's limit.
-// It applies only if after is as long as the system allows.
+// pushedOut returns the end of before that is missing in after, because a user's insertion has pushed it over the system's
+// limit. The result is meaningful only if after is as long as the system allows.
 func pushedOut(before, after string) (end string, ok bool) {
 	ending := commonEnding(before, after)
 	if len(ending) < min(minEnding, len(before)/2+1) || strings.HasSuffix(before, ending) {
@@ -236,15 +247,16 @@ func (r *Rule) keepPushedOut(base value.Value, before, after model.Tuple) model.
 	name := r.Locals[0]
 	old, edited := before.Get(name).AsText(), after.Get(name).AsText()
 	atLimit := !r.limit.allows(edited+"x") || r.limit.bytes > 0 && len(edited) > r.limit.bytes-utf8.UTFMax
-	if !atLimit || r.Format != "" && r.Format != markup.Plain || r.Truncated(base, before) {
+	hasMarkup := r.Format != "" && r.Format != markup.Plain
+	if !atLimit || hasMarkup || r.Truncated(base, before) {
 		return after
 	}
 	end, _ := pushedOut(old, edited)
 	return model.Tuple{{Name: name, Value: value.Text(edited + end)}}
 }
 
-// joinRest appends rest to a text whose end was edited. It does not join two words, and
-// it completes a word that the cut divided.
+// joinRest appends the missing end, rest, to a text whose last words were edited from before to after. It never runs two words
+// together. If the cut divided a word, the appended text begins with that whole word.
 func joinRest(before, after, rest string) string {
 	if first, _ := utf8.DecodeRuneInString(rest); isSeparator(first) {
 		return after + rest
@@ -256,8 +268,8 @@ func joinRest(before, after, rest string) string {
 	return strings.TrimRight(after, " ") + " " + rest
 }
 
-// sharedBytes measures the part of a that b retains: a common start and end, and the
-// words between them.
+// sharedBytes returns how many bytes of a are still in b. It counts their common start, their common end, and the common words
+// in between.
 func sharedBytes(a, b string) (shared int) {
 	for ; a != "" && b != "" && a[0] == b[0]; a, b = a[1:], b[1:] {
 		shared++
