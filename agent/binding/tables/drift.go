@@ -15,6 +15,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file notices that a synced database has changed: somebody has added or dropped a table or a column, or changed the values
+// of an enum. Such a difference between the database and the pact is called drift. FindDrift finds it, and Drift.Warning tells
+// the user how to follow it. It applies only to a pact that describes tables, because it was generated from them.
+
 // The scope settings that list what is left out on purpose. AllTables stands for every table that the pact lacks.
 const (
 	UnsharedColumns = "unshared_columns"
@@ -22,34 +26,38 @@ const (
 	AllTables       = "*"
 )
 
-// Unshared returns the elements of one of those settings.
+// Unshared returns the names that the scope of h lists under setting, which is UnsharedColumns or UnsharedTables.
 func Unshared(h *binding.Header, setting string) []string {
 	return strings.FieldsFunc(h.Scope()[setting], func(r rune) bool { return r == ',' })
 }
 
-// Drift is how a database has moved away from a pact that describes tables, or the pact from the bindings.
+// Drift lists the differences between a database, a pact that describes its tables, and the bindings that connect the two.
 type Drift struct {
 	Pact *pact.Pact
-	// Bound has an element for each binding of a described record type. Its New is set if the table is gone.
+	// Bound has an element for each binding of a described record type. The element's New is true if the table is gone.
 	Bound []*TableDrift
-	// Added lists the tables that no binding has, and Unusable those of them that cannot be synced.
+	// Added lists the tables that no binding has, and that could be synced.
+	// Unusable lists the tables that no binding has, and that cannot be synced, for example because they have no key.
 	Added, Unusable []string
-	// LeftOut lists the tables that are unshared on purpose, or belong to another pact.
+	// LeftOut lists the tables that are unshared on purpose, belong to another pact, or belong to a migration tool.
 	LeftOut []string
 	// Unbound has the described record types that no binding has. Their tables may be missing.
 	Unbound []*Place
 
-	schema   *sqlschema.Schema
-	unshared []string // the tables that the bindings list
+	schema *sqlschema.Schema
+	// unshared has the tables that the bindings list under unshared_tables.
+	unshared []string
 }
 
 // TableDrift is the drift of one bound table.
 type TableDrift struct {
 	*Place
 	Binding *binding.Binding
-	// Added lists the columns that the pact lacks, and Relabeled those whose enum values differ from the pact's.
+	// Added lists the columns that the pact lacks.
+	// Relabeled lists the enum columns whose values differ from the pact's values.
 	Added, Relabeled []string
-	// Lost lists the fields that have a rule but no column, and Unbound those without a rule.
+	// Lost lists the fields that have a rule in the binding, but no column.
+	// Unbound lists the fields of the pact that have no rule in the binding.
 	Lost, Unbound []crdt.Field
 }
 
@@ -58,12 +66,13 @@ func (d *TableDrift) Names() []string {
 	return slices.Sorted(slices.Values(slices.Concat(d.Added, d.Relabeled, d.names(d.Lost), d.names(d.Unbound))))
 }
 
-// FindDrift compares a database with p. bindings are those of p on the database's connection, and must not be
-// empty. all has the headers of all the agent's bindings, including those that do not run.
+// FindDrift compares the database s with p. bindings has the bindings of p on the database's connection, and must not be empty.
+// all has the headers of all the agent's bindings, including the bindings that are not running.
 func FindDrift(p *pact.Pact, s *sqlschema.Schema, bindings []*binding.Binding, all []*binding.Header, site crdt.Site) *Drift {
 	out, choices := &Drift{Pact: p, schema: s}, All(p)
 	var unshared []string
-	taken := map[string]crdt.Pact{} // by table
+	// taken has the pact that syncs each table. If several pacts sync a table, p takes precedence.
+	taken := map[string]crdt.Pact{}
 	for _, h := range all {
 		if h.Connection() != bindings[0].Connection() {
 			continue
@@ -90,7 +99,8 @@ func FindDrift(p *pact.Pact, s *sqlschema.Schema, bindings []*binding.Binding, a
 	if len(out.Bound) == 0 {
 		return out
 	}
-	places, _ := Locate(p, s, choices) // config prepare explains a name that cannot be used
+	// The error is ignored here. The command "config prepare" explains a name that cannot be used.
+	places, _ := Locate(p, s, choices)
 	for _, place := range places {
 		if place.View.Table != nil && taken[place.Table.Name] != p.Name && !slices.Contains(unshared, place.Table.Name) {
 			out.Unbound, taken[place.Table.Name] = append(out.Unbound, place), p.Name
@@ -110,10 +120,14 @@ func FindDrift(p *pact.Pact, s *sqlschema.Schema, bindings []*binding.Binding, a
 	return out
 }
 
+// drift compares the columns of p's table with the pact and with the binding b. A computed column counts only at the site that
+// the pact was generated from.
 func (p *Place) drift(b *binding.Binding, site crdt.Site) *TableDrift {
 	d, unshared := &TableDrift{Place: p, Binding: b}, Unshared(&b.Header, UnsharedColumns)
 	known := slices.Clone(unshared)
-	if !p.View.PrimaryKey { // each database has its own ids
+	// The pact does not share the table's key, because each database generates its own ids. The key is therefore not a new
+	// column.
+	if !p.View.PrimaryKey {
 		known = append(known, p.Table.Key()...)
 	}
 	for _, f := range ordered(p.View) {
@@ -140,7 +154,8 @@ func (p *Place) drift(b *binding.Binding, site crdt.Site) *TableDrift {
 	return d
 }
 
-// missingLabels returns the values of a field that its column, if it is an enum, lacks.
+// missingLabels returns the enum values that the pact describes for f and that the column c lacks. It returns nil if c is not an
+// enum.
 func missingLabels(c *sqlschema.Column, f *pact.Field) []string {
 	if f.Column == nil || len(c.Labels) == 0 {
 		return nil
@@ -186,8 +201,8 @@ func (d *Drift) Warning() string {
 	return fmt.Sprintf("%s differs from the sync in %s%ssync edit %s --follow", d.Bound[0].Binding.Connection(), strings.Join(parts, ", "), FollowAdvice, d.Pact.Name)
 }
 
-// Unshared returns the tables and columns that are left out on purpose, and the columns that child tables have gained, which a
-// sync cannot follow.
+// Unshared returns the tables and columns that are left out on purpose. It also returns the new columns of child tables, because
+// a sync cannot follow such a change.
 func (d *Drift) Unshared() []string {
 	names := slices.Clone(d.LeftOut)
 	for _, t := range d.Bound {
@@ -203,7 +218,8 @@ func (d *Drift) Unshared() []string {
 	return names
 }
 
-// gainedColumns returns the stored columns of a described child table that the pact lacks, other than its own ids.
+// gainedColumns returns the columns of a described child table that the pact lacks. It omits the table's key and computed
+// columns.
 func (p *Place) gainedColumns() (names []string) {
 	known := slices.AppendSeq(slices.Clone(p.Table.Key()), maps.Values(p.Columns))
 	for _, c := range p.Table.Columns {
@@ -214,7 +230,8 @@ func (p *Place) gainedColumns() (names []string) {
 	return names
 }
 
-// widen plans the enum values that the existing columns of a place lack, and the changes of their types since Place.Before.
+// widen plans the changes that let the existing columns of a place hold all values of the pact. It adds missing enum values. If
+// the pact has widened a type or allowed NULL since Place.Before, it alters the column in the same way.
 func (p *planner) widen(place *Place) {
 	for _, f := range ordered(place.View) {
 		c := place.Column(f.Name)

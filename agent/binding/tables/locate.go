@@ -1,8 +1,11 @@
-// Package tables relates the record types of a pact to the tables of a database. [Locate] finds or names
-// the tables, [Prepare] plans what the database lacks, [Collisions] checks its sequences, [FindDrift] finds
-// later changes, and a [Revision] follows them.
+// Package tables relates the record types of a pact to the tables of an SQL database.
 //
-// Within agent, it may import binding and mapping.
+// A pact that was generated from a database describes its tables: their names, column types and constraints. That database is
+// called the source. The other sites use the description to find or create matching tables.
+//
+// [Locate] finds or names the tables. [Prepare] plans the statements for everything that the database lacks. [Collisions] checks
+// that two databases cannot generate the same id. [FindDrift] finds later changes of the tables, and a [Revision] builds the
+// version of the pact that follows these changes.
 package tables
 
 import (
@@ -20,30 +23,37 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Place is where a database keeps the records of one type, or the items of one field.
+// This file finds the table and the columns in which a database keeps each record type of a pact. It starts at Locate. A table
+// or column that does not exist yet gets the name under which it will be created. A pact describes a table if it was generated
+// from that table, and so records its name and its columns.
+
+// Place is the table in which a database keeps the records of one type, or the items of one field, such as the lines of orders.
 type Place struct {
-	// View has the type's fields.
+	// View is the view of the pact that has only this type's fields.
 	View *pact.Pact
-	// Table has only a name if New is set.
+	// Table is the database's table. If New is true, it has only a name until Prepare completes it.
 	Table *sqlschema.Table
-	New   bool
-	// Columns names the column of each field that needs one. The table may lack it.
+	// New is true if the database does not have the table.
+	New bool
+	// Columns names the column of each field that needs a column. The table may lack that column.
 	Columns map[crdt.Field]string
-	// Children has the places of the items that are the rows of another table. Parent is the column of such a
-	// table that refers to the record.
+	// Children has a place for each field whose items are the rows of a child table, such as order_lines.
 	Children map[crdt.Field]*Place
-	Parent   string
-	// Direction is that of the record type's binding, or "" for both.
+	// Parent is set in the place of a child table. It names the column that refers to the record, such as order_id.
+	Parent string
+	// Direction is the direction of the record type's binding. "" means both directions.
 	Direction mapping.Direction
 	// Site replaces Role.Site for this table, unless it is "".
 	Site crdt.Site
-	// Before is the earlier view under which the table syncs already, or nil. Its sequences then stay as they are.
+	// Before is the view of the earlier pact version under which the table already syncs, or nil. If it is set, the table's
+	// sequences stay as they are.
 	Before *pact.Pact
 	// ForeignID is the field with the id that each record has in another system, or "". A new table gets a unique index for it.
 	ForeignID crdt.Field
 
-	// scope and bound are the scope and the columns of an existing binding, or nil.
+	// scope is the scope of the table's existing binding, or nil.
 	scope map[string]string
+	// bound has the columns that the existing binding maps, by field. It is nil if there is no binding yet.
 	bound map[crdt.Field]string
 }
 
@@ -62,7 +72,7 @@ func (p *Place) HasStableKeys() bool {
 // SendsOnly reports whether the agent only reads the table. Its rows, sequences and triggers then stay as they are.
 func (p *Place) SendsOnly() bool { return p.Direction == mapping.Send }
 
-// Family returns p and the places of its child tables, which have the Direction and the Site of p.
+// Family returns p and the places of its child tables. It also updates the children's Direction, Site and Before from p.
 func (p *Place) Family() []*Place {
 	all := []*Place{p}
 	for _, field := range lists.SortedKeys(p.Children) {
@@ -88,7 +98,7 @@ func families(places []*Place) (all []*Place) {
 // Role is the part that a database takes in a pact.
 type Role struct {
 	Site crdt.Site
-	// Other is the schema of the pact's only other database, or nil if that is unknown, as a partner's is.
+	// Other is the schema of the pact's only other database. It is nil if that schema is unknown, as for a partner's database.
 	Other *sqlschema.Schema
 }
 
@@ -103,7 +113,8 @@ type Choice struct {
 	Direction mapping.Direction
 }
 
-// ChoiceOf returns the table, the columns and the direction of a binding. A field with several columns gets the first.
+// ChoiceOf returns the table, the columns and the direction of a binding. For a field with several columns, it returns the first
+// column.
 func ChoiceOf(b *binding.Binding) Choice {
 	choice := Choice{Scope: b.Scope(), Columns: map[crdt.Field]string{}, Direction: b.Direction()}
 	if b.SendsOnly() {
@@ -128,9 +139,11 @@ func Name(s *sqlschema.Schema, table string) string {
 	return table
 }
 
-// Locate returns a place for each record type in choices, in the pact's order. Unless the user has chosen
-// otherwise, a table or column has the name that the pact describes, or differs only in case and separators.
-// A record type without a description is in the table of its name, in the singular or plural.
+// Locate returns a place for each record type in choices, in the pact's order.
+//
+// A table or column that the user has chosen is used as it is. Otherwise Locate looks for the name that the pact describes, and
+// then for a name that differs only in case and separators. If the pact describes no table for a record type such as "order",
+// Locate looks for the table order or orders.
 func Locate(p *pact.Pact, s *sqlschema.Schema, choices map[crdt.Type]Choice) ([]*Place, error) {
 	var places []*Place
 	var wanted []wish
@@ -178,12 +191,13 @@ func All(p *pact.Pact) map[crdt.Type]Choice {
 // wish is the name that a table or column should have.
 type wish struct {
 	name string
-	// others are the names by which it is found too.
+	// others lists further names under which an existing table or column is accepted, such as the plural.
 	others []string
-	// chosen means that the name is final.
+	// chosen is true if the user has chosen the name, so that no other name will do.
 	chosen bool
 }
 
+// tableWish returns the name that the table of a record type should have in the database s.
 func tableWish(s *sqlschema.Schema, view *pact.Pact, choice Choice) wish {
 	if table := choice.Scope["table"]; table != "" {
 		return wish{name: Name(s, table), chosen: true}
@@ -206,8 +220,9 @@ func tableWish(s *sqlschema.Schema, view *pact.Pact, choice Choice) wish {
 	return wish{name: s.LegalName(strings.ReplaceAll(name, "`", "_"))}
 }
 
-// assign returns a distinct name for each wish: an existing one if it can, and else one that can be created.
-// All equal names are assigned before any similar one.
+// assign returns a distinct name for each wish. It works in three rounds, so that a similar name never takes the place of an
+// exact match. First it assigns the chosen names and the exact matches in existing, and then the similar names in existing. Each
+// remaining wish gets a name that can be created.
 func assign(s *sqlschema.Schema, wishes []wish, existing []string) []string {
 	names, taken := make([]string, len(wishes)), map[string]bool{}
 	each := func(find func(wish) string) {
@@ -261,6 +276,8 @@ func alternative(s *sqlschema.Schema, name string) string {
 // sqlName returns the name of a record type or field without hyphens.
 func sqlName[S ~string](name S) string { return strings.ReplaceAll(string(name), "-", "_") }
 
+// setTable sets p.Table to the table with the given name, or marks p as new if there is no such table. It fails if the name is
+// reserved or belongs to a view.
 func (p *Place) setTable(s *sqlschema.Schema, name string) error {
 	if p.Table = s.Table(name); p.Table != nil {
 		return nil
@@ -278,7 +295,8 @@ func (p *Place) setTable(s *sqlschema.Schema, name string) error {
 	return nil
 }
 
-// ordered returns the fields in the order of their columns. Those without a description come last, after the key.
+// ordered returns the fields of view in the order of their columns. The fields whose columns the pact does not describe come
+// last, beginning with the fields of the key.
 func ordered(view *pact.Pact) (fields []*pact.Field) {
 	for i := range view.Fields {
 		fields = append(fields, &view.Fields[i])
@@ -296,6 +314,7 @@ func ordered(view *pact.Pact) (fields []*pact.Field) {
 	return fields
 }
 
+// locateColumns sets p.Columns. chosen has the columns that the user has named, by field.
 func (p *Place) locateColumns(s *sqlschema.Schema, chosen map[crdt.Field]string) {
 	var fields []crdt.Field
 	var wanted []wish
@@ -328,7 +347,7 @@ func (p *Place) locateColumns(s *sqlschema.Schema, chosen map[crdt.Field]string)
 // locateChildren finds a table for each field with items, unless a column holds them as JSON.
 func (p *Place) locateChildren(s *sqlschema.Schema, choice Choice) error {
 	for _, f := range ordered(p.View) {
-		if f.Type != pact.TypeItems || p.Column(f.Name) != nil || len(p.Table.Key()) > 1 || p.New && p.View.PrimaryKey && len(p.View.Key) > 1 {
+		if f.Type != pact.TypeItems || p.Column(f.Name) != nil || p.hasCompositeKey() {
 			continue
 		}
 		prefix := "children/" + p.Columns[f.Name]
@@ -359,7 +378,13 @@ func (p *Place) locateChildren(s *sqlschema.Schema, choice Choice) error {
 	return nil
 }
 
-// findChild returns the table, such as order_lines for the lines of an order, and its column that refers to p.
+// hasCompositeKey reports whether the table's key has several columns, or will have several once the table is created.
+func (p *Place) hasCompositeKey() bool {
+	return len(p.Table.Key()) > 1 || p.New && p.View.PrimaryKey && len(p.View.Key) > 1
+}
+
+// findChild returns the child table for a field with items, such as order_lines for the lines of an order. parent is the
+// child table's column that refers to p. If there is no such table, findChild returns the names to create.
 func (p *Place) findChild(s *sqlschema.Schema, field crdt.Field) (table, parent string) {
 	for _, t := range s.Tables {
 		if parent := ParentColumn(t, p.Table.Name); parent != "" && t != p.Table && IsChildName(t.Name, field) {
@@ -370,7 +395,8 @@ func (p *Place) findChild(s *sqlschema.Schema, field crdt.Field) (table, parent 
 	return s.LegalName(record + "_" + sqlName(field)), s.LegalName(record + "_id")
 }
 
-// findDescribedChild is findChild for the view of items whose table the pact describes. That is found as any table is.
+// findDescribedChild is like findChild for items whose table the pact describes. It finds the table by its described name, as
+// Locate does for a record type.
 func (p *Place) findDescribedChild(s *sqlschema.Schema, items *pact.Pact) (table, parent string) {
 	table = assign(s, []wish{tableWish(s, items, Choice{})}, lists.Map(s.Tables, func(t *sqlschema.Table) string { return t.Name }))[0]
 	if t := s.Table(table); t != nil {
@@ -379,7 +405,8 @@ func (p *Place) findDescribedChild(s *sqlschema.Schema, items *pact.Pact) (table
 	return table, cmp.Or(parent, s.LegalName(items.Table.ParentColumn.Name))
 }
 
-// ParentColumn returns the column of child that refers to the table parent, or "" unless there is exactly one.
+// ParentColumn returns the column of child that refers to the table parent. It returns "" unless there is exactly one such
+// column.
 func ParentColumn(child *sqlschema.Table, parent string) string {
 	keys := lists.Filter(child.ForeignKeys, func(key sqlschema.ForeignKey) bool { return key.Table == parent })
 	if len(keys) != 1 || len(keys[0].Columns) != 1 {

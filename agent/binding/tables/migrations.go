@@ -21,11 +21,12 @@ var migrationTables = []string{
 	"refineryschemahistory", "fluentmigrations",
 }
 
-// migrationColumns tell the table migrations of Laravel, TypeORM, db-migrate and others from an application's own.
+// migrationColumns lists typical columns of a tool's table that is named just "migrations", as in Laravel, TypeORM and
+// db-migrate. They distinguish such a table from an application's own table of that name.
 var migrationColumns = []string{"migration", "batch", "timestamp", "runon", "version", "appliedat", "executedat", "hash", "checksum"}
 
-// TracksMigrations reports whether t is the table of a migration tool. If it were synced, the tool would skip at the
-// second database what it has run at the first.
+// TracksMigrations reports whether t is the table of a migration tool. Such a table must not be synced. Otherwise, after a
+// migration has run in the first database, the tool would skip it in the second database.
 func TracksMigrations(t *sqlschema.Table) bool {
 	name := sqlschema.Fold(t.Name[strings.LastIndex(t.Name, ".")+1:])
 	if name != "migration" && name != "migrations" {

@@ -9,14 +9,18 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Rename is a bound table or column that is missing, and a new one that may be the same.
+// This file guesses whether a table or column that has disappeared was renamed. A renamed column keeps syncing as the same
+// field, with its values. Otherwise the old column counts as dropped, and the new column as added. It starts at Drift.Renames.
+
+// Rename pairs a synced table or column that is missing with a new table or column that may be the same under another name.
 type Rename struct {
+	// Of is the drift of the affected table.
 	Of *TableDrift
-	// Field is "" for a table.
+	// Field is the field of the renamed column, or "" if the table itself was renamed.
 	Field    crdt.Field
 	Old, New string
-	// Certain means that the user has stated it, or that the new one cannot be another. A wrong guess would share data
-	// that nobody has selected, so a similar definition is not enough.
+	// Certain is true if the user has stated the rename, or if there is no other explanation for the new name. A similar
+	// definition is not enough, because a wrong guess would share data that nobody has selected.
 	Certain bool
 }
 
@@ -28,8 +32,8 @@ func (r Rename) Names() (before, after string) {
 	return r.Of.Qualify(r.Old), r.Of.Qualify(r.New)
 }
 
-// Renames returns the possible renames. stated has new names by the old ones, as Rename.Names returns them. A new name
-// may lack its table.
+// Renames returns the possible renames. stated has the renames that the user has stated, from old name to new name, in the form
+// of Rename.Names. The new name of a column may omit its table.
 func (d *Drift) Renames(stated map[string]string) (all []Rename) {
 	for _, t := range d.Bound {
 		if t.New {
@@ -48,8 +52,12 @@ func (d *Drift) Renames(stated map[string]string) (all []Rename) {
 	return all
 }
 
+// tableRenames returns the tables that the missing table t may have become. stated is the new name that the user has given, or
+// "". The stated name, or else the name that the pact describes, is certain. Any other table is a candidate if it has more than
+// half of the synced columns.
 func (d *Drift) tableRenames(t *TableDrift, stated string) (all []Rename) {
-	agreed := tableWish(d.schema, t.View, Choice{}).name // another database may have been renamed first
+	// The pact may already have the new name, because the table was renamed in another database first.
+	agreed := tableWish(d.schema, t.View, Choice{}).name
 	for _, name := range slices.Concat(d.Added, d.LeftOut) {
 		if name != stated && slices.Contains(d.unshared, name) {
 			continue
@@ -66,6 +74,9 @@ func (d *Drift) tableRenames(t *TableDrift, stated string) (all []Rename) {
 	return all
 }
 
+// columnRenames returns the new columns that the missing column of field may have become. A column with the name that the pact
+// describes is certain. Any other new column is a candidate if it has the same kind of type, and if both columns or neither are
+// in the key. The only candidate for the only missing column is certain if no column of the table was ever dropped.
 func (d *TableDrift) columnRenames(dialect sqlkit.Dialect, field crdt.Field) (all []Rename) {
 	f, _ := d.View.Field(field)
 	source, _ := SourceType(d.View, f)

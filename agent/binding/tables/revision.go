@@ -13,8 +13,11 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Revision is the next version of a pact, which follows the changes of one or more databases. Its methods ignore a
-// change that it has already.
+// This file builds the next version of a pact after the synced tables have changed. The caller starts with NewRevision, applies
+// each added, dropped or renamed table or column, and takes the result from Revision.Pact.
+
+// Revision is the next version of a pact, which follows the changes of one or more databases. Several databases may have made
+// the same change, so its methods ignore a change that the revision already has.
 type Revision struct {
 	// Changes describes each change in one line, except for renames.
 	Changes []string
@@ -24,7 +27,7 @@ type Revision struct {
 	earlier []*pact.Pact
 }
 
-// NewRevision begins the version after p. earlier has the versions before that.
+// NewRevision begins the version after p. earlier has the versions before p.
 func NewRevision(p *pact.Pact, earlier []*pact.Pact) (*Revision, error) {
 	next, err := pact.Decode(p.Encode())
 	if err != nil {
@@ -37,7 +40,7 @@ func NewRevision(p *pact.Pact, earlier []*pact.Pact) (*Revision, error) {
 	return r, nil
 }
 
-// Pact returns the terms so far, which must be validated. It returns nil if they have no record type.
+// Pact returns the revised pact so far, which the caller must validate. It returns nil if no record type is left.
 func (r *Revision) Pact() *pact.Pact {
 	if len(r.types) == 0 {
 		return nil
@@ -46,7 +49,7 @@ func (r *Revision) Pact() *pact.Pact {
 	p.Record, p.Key, p.PrimaryKey, p.Fields, p.Table, p.Related = first.Name, first.Key, first.PrimaryKey, slices.Clone(first.Fields), first.Table, nil
 	for _, t := range r.types[1:] {
 		related := *t
-		related.Fields = slices.Clone(t.Fields) // later changes must not move them
+		related.Fields = slices.Clone(t.Fields) // later changes to the revision must not reorder the returned fields
 		p.Related = append(p.Related, related)
 	}
 	slices.SortFunc(p.Related, func(a, b pact.RecordType) int { return cmp.Compare(a.Name, b.Name) })
@@ -57,13 +60,13 @@ func (r *Revision) changed(format string, args ...any) {
 	r.Changes = append(r.Changes, fmt.Sprintf(format, args...))
 }
 
-// recordType returns a type without fields if the revision has none of that name.
+// recordType returns the revision's record type with the given name. If there is no such type, it returns an empty type.
 func (r *Revision) recordType(name crdt.Type) *pact.RecordType {
 	return cmp.Or(lists.Find(r.types, func(t *pact.RecordType) bool { return t.Name == name }), &pact.RecordType{})
 }
 
-// unusedName returns name, with a suffix if a version has had it. A table or column that is created again would
-// otherwise get the values of the dropped one.
+// unusedName returns name, with a suffix if any version of the pact has used it. has reports whether a version uses a name.
+// Without the suffix, a table or column that is created again would get the values of its dropped predecessor.
 func (r *Revision) unusedName(name string, has func(p *pact.Pact, name string) bool) string {
 	for slices.ContainsFunc(append(r.earlier, r.Pact()), func(p *pact.Pact) bool { return has(p, name) }) {
 		name = fmt.Sprintf("%.*s_%.6s", crdt.NameBytesMax-7, name, sqlkit.Digest(name))
@@ -79,7 +82,8 @@ func (r *Revision) NameRecord(wish crdt.Type, taken []crdt.Type) crdt.Type {
 	}))
 }
 
-// Rename changes the name that the pact describes. The record type or field keeps its own, and so its values.
+// Rename changes the name of a table or column in the pact's description. The record type or field keeps its own name, and
+// therefore its values.
 func (r *Revision) Rename(rename Rename) {
 	t := r.recordType(rename.Of.View.Record)
 	if f, ok := t.Field(rename.Field); ok && f.Column != nil && f.Column.Name == rename.Old {
@@ -89,7 +93,7 @@ func (r *Revision) Rename(rename Rename) {
 	}
 }
 
-// CopyNames makes the renames of a proposed version.
+// CopyNames takes over the names of tables and columns from a proposed version of the pact.
 func (r *Revision) CopyNames(proposed *pact.Pact) {
 	for _, t := range r.types {
 		next, _ := proposed.RecordType(t.Name)
@@ -126,7 +130,7 @@ func (r *Revision) RemoveTable(record crdt.Type) {
 			if f.To == record {
 				f.To = ""
 			}
-			f.Parts = slices.Clone(f.Parts) // fields with equal definitions share them
+			f.Parts = slices.Clone(f.Parts) // fields with equal definitions share this slice
 			for j := range f.Parts {
 				if part := &f.Parts[j]; part.To == record && part.IsForeignKey() {
 					part.To = ""
@@ -171,7 +175,8 @@ func (r *Revision) AddTable(t pact.RecordType) {
 	r.types = append(r.types, &t)
 }
 
-// Extend adds the selected new columns of a table, and widens the bound ones. now was generated from the table as it is.
+// Extend adds the selected new columns of a table to the pact, and widens the fields of the columns that already sync. now is a
+// pact that was generated from the table as it is today.
 func (r *Revision) Extend(d *TableDrift, now *pact.Pact, isSelected func(column string) bool) {
 	t, unshared := r.recordType(d.View.Record), Unshared(&d.Binding.Header, UnsharedColumns)
 	for _, f := range ordered(now) {
@@ -190,6 +195,8 @@ func (r *Revision) Extend(d *TableDrift, now *pact.Pact, isSelected func(column 
 	}
 }
 
+// addColumn adds the field f of the generated pact now to the record type t. It translates the column's type to the dialect of
+// t.
 func (r *Revision) addColumn(t *pact.RecordType, now *pact.Pact, f *pact.Field) {
 	r.changed("share the new column %s.%s", t.Table.Name, f.Column.Name)
 	name := crdt.Field(r.unusedName(string(f.Name), func(p *pact.Pact, name string) bool {
@@ -205,7 +212,7 @@ func (r *Revision) addColumn(t *pact.RecordType, now *pact.Pact, f *pact.Field) 
 	}
 	if local, _ := SourceType(now, f); now.Table.Dialect != t.Table.Dialect && f.Column.Type != "enum" {
 		if !slices.Contains([]pact.FieldType{pact.TypeNumber, pact.TypeDecimal, pact.TypeBool, pact.TypeText}, f.Type) || f.Column.Type == "set" {
-			f.Column.Default = nil // it may be in this dialect's format
+			f.Column.Default = nil // the default may be written in this database's dialect, not in the pact's
 		}
 		f.Column.Type, f.Column.Labels = typeIn(local, t.Table), nil
 	}
@@ -228,7 +235,9 @@ func typeIn(local sqlkit.ColumnType, t *pact.Table) string {
 	return name
 }
 
-// widen lets old take the values of f. It keeps its own type, because an exact field carries any value.
+// widen changes the pact's field old so that it allows all values of f, which was generated from the column as it is today. It
+// adds enum values, widens the described SQL type, and allows NULL. The field's own type stays, because an exact field carries
+// any value.
 func (r *Revision) widen(t *pact.RecordType, old *pact.Field, now *pact.Pact, f *pact.Field) {
 	name := t.Table.Name + "." + old.Column.Name
 	agreed, _ := SourceType(&pact.Pact{Table: t.Table}, old)

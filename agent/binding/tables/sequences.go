@@ -14,19 +14,29 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file keeps two databases from generating the same id. If both sites insert a row with id 501, two different rows have one
+// primary key, and neither syncs. So each site gets its own range of ids, and its sequences are moved into that range.
+//
+// The source, which is the database that the pact was generated from, usually keeps the low ids. The other sites, here called
+// partners, start at the column's PartnerIDs, such as 1,000,000,000. share.idRange computes a site's range, and Collisions
+// checks a database against it.
+
 // Inseparable begins the description of a collision of ids that no statement can prevent.
 const Inseparable = "cannot be kept apart from the other sides'"
 
-// The default of pact.Column.PartnerIDs for types of 32 and 64 bits. Ids up to twice the latter are exact in
+// The default of pact.Column.PartnerIDs for types of 32 and 64 bits. Ids up to twice partnerIDs64 are exact in
 // JavaScript.
 const (
 	partnerIDs32 = 1e9
 	partnerIDs64 = 1e15
 )
 
-// PartnerIDs returns the pact.Column.PartnerIDs for a column with a sequence: the first of a fixed series of
-// numbers that leaves the source room to grow, and that the table's ids leave free. The result stays the same
-// when the statements for it have run and the sites have inserted rows, so a repeated setup moves nothing.
+// PartnerIDs returns the lowest id that partners should generate for a column with a sequence, for pact.Column.PartnerIDs. It
+// tries a fixed series of numbers. It takes the first number that leaves the source room to grow, and that the table's existing
+// ids leave free.
+//
+// The result stays the same after the sequences have been moved and the sites have inserted rows, so a repeated setup moves
+// nothing.
 func PartnerIDs(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema, t *sqlschema.Table, c *sqlschema.Column) (int64, error) {
 	limit := s.IDMax(t, c)
 	first := defaultPartnerIDs(s.Dialect, limit)
@@ -34,7 +44,8 @@ func PartnerIDs(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema,
 		return first, nil
 	}
 	for own := first / 2; first-own > 1; own, first = first, first+min(first, (limit-first)/2) {
-		// The setup moves the counter of a MySQL source, so only that of PostgreSQL shows where the source's ids are.
+		// Only a PostgreSQL sequence shows where the source's ids are. The counter of a MySQL source does not, because the setup
+		// moves it.
 		if s.Dialect == sqlkit.Postgres && max(c.Sequence.Next, c.Sequence.Min) > own {
 			continue
 		}
@@ -49,8 +60,9 @@ func PartnerIDs(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema,
 	return limit, nil // idRange reports that the column is too narrow
 }
 
-// isFree reports whether a table has no ids above own that keep partners from starting at s.first. Ids that begin
-// there are those of an earlier partner, and those in the upper half of the range are a MySQL site's.
+// isFree reports whether partners can start at s.first. own is the highest id that the source may have used so far. The table
+// should have no ids above own, with two exceptions. Ids that begin at about s.first come from an earlier partner, and ids in
+// the upper half of the partners' range come from a MySQL site.
 func isFree(ctx context.Context, db sqlschema.Database, t *sqlschema.Table, c *sqlschema.Column, own int64, s share) (bool, error) {
 	middle, _ := s.upperHalf()
 	if _, found, err := db.Highest(ctx, t, c, sqlschema.Range{Min: own + 1, Max: max(middle-1, s.first)}); err != nil || !found {
@@ -79,16 +91,18 @@ func defaultPartnerIDs(d sqlkit.Dialect, limit int64) int64 {
 	return partnerIDs32
 }
 
-// share says which ids of a column a site may generate.
+// share has the facts from which idRange computes the ids that one site may generate for one column.
 type share struct {
-	offset int // see offsetOf
-	// source is the dialect of the site with index 0, or "" if that has no sequence for the column, or if the
-	// sequence never sees this site's ids.
+	// offset is the site's auto_increment_offset, in case it must interleave its ids with those of other MySQL sites.
+	offset int
+	// source is the dialect of the source. It is "" if the source has no sequence for the column, or if that sequence
+	// never sees this site's ids. local is the dialect of this site.
 	source, local sqlkit.Dialect
-	index, sites  int
-	// first is the column's PartnerIDs, and limit the highest id that every known column holds.
+	// index is this site's position among the sites, where the source is 0. sites is their number, including former members.
+	index, sites int
+	// first is the lowest id of the partners. limit is the highest id that the column can hold in every known database.
 	first, limit int64
-	// onlyMySQL means that no other site can have MySQL, and oneServer that another one has this site's server.
+	// onlyMySQL is true if no other site can have MySQL. oneServer is true if the other database is on this site's server.
 	onlyMySQL, oneServer bool
 }
 
@@ -98,11 +112,11 @@ func (s share) upperHalf() (middle, top int64) {
 	return s.first + (top-s.first+1)/2, top
 }
 
-// idRange returns the site's range, or else the reason why there is none.
+// idRange returns the site's range of ids. If the site cannot have a range, problem gives the reason.
 //
-// A PostgreSQL sequence ignores the ids that are inserted, so any range will do. The counters of MySQL and
-// SQLite jump past them, so such a site needs the highest range, and several must interleave, which only MySQL
-// can. The source keeps its numbers unless it is MySQL.
+// A PostgreSQL sequence ignores the ids of inserted rows, so any range will do. The counters of MySQL and SQLite jump past the
+// highest inserted id, so such a site needs the highest range. Several such sites must interleave their ids, which only MySQL
+// can do. The source keeps its numbers, unless it is MySQL.
 func (s share) idRange() (r sqlschema.Range, problem string) {
 	middle, top := s.upperHalf()
 	switch {
@@ -128,8 +142,9 @@ func (s share) idRange() (r sqlschema.Range, problem string) {
 	return sqlschema.Range{Min: middle, Max: top, Step: s.sites, Offset: s.offset}, ""
 }
 
-// slice returns the site's part of a range that all partners divide. Each takes half of what the one before it
-// has left, and the last takes the rest. A new last member therefore moves nobody's start.
+// slice returns the site's part of the ids from low to high, which all partners divide. Each partner takes half of the ids that
+// the partners before it have left, and the last partner takes the rest. Adding a partner at the end therefore moves nobody's
+// start.
 func (s share) slice(low, high int64) sqlschema.Range {
 	const halvingsMax = 6 // further partners get equal parts, which halving would make too small
 	for i := 1; i < s.sites-1; i++ {
@@ -145,7 +160,8 @@ func (s share) slice(low, high int64) sqlschema.Range {
 	return sqlschema.Range{Min: low, Max: high}
 }
 
-// shareOf returns the share of a site in the ids of a field. It reports false if the field needs none.
+// shareOf returns a site's share in the ids of the field f, whose column is c. It returns false if the site needs no range for
+// f, as when the pact has only one site or the table only sends.
 func shareOf(s *sqlschema.Schema, place *Place, f *pact.Field, c *sqlschema.Column, role Role) (share, bool) {
 	view := place.View
 	sites := slices.Sorted(slices.Values(slices.Concat(view.Members, view.Former)))
@@ -160,7 +176,8 @@ func shareOf(s *sqlschema.Schema, place *Place, f *pact.Field, c *sqlschema.Colu
 		if f.Column.Generate == sqlschema.GenerateSequence {
 			out.source = source
 		}
-	case view.PrimaryKey && slices.Contains(view.Key, f.Name): // a pact that was written by hand: assume the worst
+	// The pact was written by hand and does not describe the source. Assume the worst case, which is MySQL with ids of 32 bits.
+	case view.PrimaryKey && slices.Contains(view.Key, f.Name):
 		out.source, out.limit = sqlkit.MySQL, min(out.limit, math.MaxInt32)
 	default:
 		return out, false
@@ -174,7 +191,9 @@ func shareOf(s *sqlschema.Schema, place *Place, f *pact.Field, c *sqlschema.Colu
 	out.index = slices.Index(sites, cmp.Or(place.Site, role.Site))
 	out.offset = offsetOf(s, place, role)
 	if place.Direction == mapping.Receive && out.index == 1 && out.sites == 2 && s.Dialect != sqlkit.Postgres {
-		out.source = "" // PostgreSQL's range is safe in either case
+		// This table only receives, so the source never sees its ids. PostgreSQL needs no exception, as its range is safe either
+		// way.
+		out.source = ""
 	}
 	return out, out.index >= 0
 }
@@ -186,7 +205,7 @@ type Collision struct {
 	Column string
 	// Problem is the end of a sentence that begins with "the ids of COLUMN".
 	Problem string
-	// Statements solve the problem. There are none if only a person can.
+	// Statements solve the problem. The list is empty if only a person can solve it.
 	Statements []string
 }
 
@@ -229,8 +248,11 @@ func Collisions(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema,
 	return all, nil
 }
 
-// advanceOwnSequences returns the statements for a table's PostgreSQL sequences that are behind its rows, as after a restore, if the
-// pact has no partner. Such a pact does not say which database has which range, but only the source's sequence has no bounds.
+// advanceOwnSequences returns the statements that advance a table's PostgreSQL sequences which are behind its rows, as after a
+// restore. It applies only to a pact without a partner.
+//
+// Such a pact does not say which database has which range, so the range is taken from the sequence's own bounds. Only the
+// source's sequence has no bounds. Its range ends below the partners' ids.
 func advanceOwnSequences(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema, place *Place) (statements []string, err error) {
 	prober, ok := db.(sqlschema.Prober)
 	if !ok || len(place.View.Members)+len(place.View.Former) > 1 || place.New || place.SendsOnly() {
@@ -256,11 +278,18 @@ func advanceOwnSequences(ctx context.Context, db sqlschema.Database, s *sqlschem
 	return statements, nil
 }
 
-// offsetOf returns a site's auto_increment_offset. That applies to a whole server, so a table that another site adds later must not
-// change it: the two servers would generate the same ids until both had changed it, and all applications had reconnected.
+// offsetOf returns a site's auto_increment_offset, by which MySQL sites interleave their ids. If both servers already
+// interleave, the current offset stays.
+//
+// The setting applies to a whole server, so it follows from the pact's first table, and a table that another site adds later
+// does not change it. During such a change, the two servers would generate the same ids until both had the new setting and all
+// applications had reconnected.
 func offsetOf(s *sqlschema.Schema, place *Place, role Role) int {
 	sites := slices.Sorted(slices.Values(slices.Concat(place.View.Members, place.View.Former)))
-	if other := role.Other; other != nil && s.Step == len(sites) && other.Step == s.Step && other.Offset != s.Offset && max(s.Offset, other.Offset) <= s.Step {
+	interleavesWith := func(other *sqlschema.Schema) bool {
+		return s.Step == len(sites) && other.Step == s.Step && other.Offset != s.Offset && max(s.Offset, other.Offset) <= s.Step
+	}
+	if role.Other != nil && interleavesWith(role.Other) {
 		return s.Offset
 	}
 	if first := place.View.Whole().Table; first != nil {
@@ -274,7 +303,9 @@ func withFirst[T comparable](list []T, first T) []T {
 	return append([]T{first}, slices.DeleteFunc(list, func(item T) bool { return item == first })...)
 }
 
-// checkRange checks that a sequence is confined to r. A source that keeps its numbers needs no bounds.
+// checkRange checks that the sequence of c is confined to r. If it is not, checkRange returns the problem, and the statements
+// that solve it, if any. isSource is true at the source, which needs no bounds if it keeps its numbers. moved has the ranges of
+// the sequences that are already planned to move, by name, and checkRange adds to it.
 func checkRange(s *sqlschema.Schema, t *sqlschema.Table, c *sqlschema.Column, r sqlschema.Range, isSource bool, moved map[string]sqlschema.Range) (problem string, statements []string) {
 	q := c.Sequence
 	earlier, isMoved := moved[q.Name]
@@ -307,15 +338,18 @@ func checkRange(s *sqlschema.Schema, t *sqlschema.Table, c *sqlschema.Column, r 
 	return problem, statements
 }
 
-// position is the highest id of a column in a range, if there is one, and the next number of its sequence.
+// position compares a sequence with the rows of its table. highest is the column's highest id within the site's range, and is
+// valid only if hasRows is true. next is the next number of the sequence.
 type position struct {
 	highest, next int64
 	hasRows       bool
 }
 
+// isBehind reports whether the sequence will generate an id that is not above all existing ids.
 func (at position) isBehind() bool { return at.next != 0 && at.hasRows && at.highest >= at.next }
 
-// readPosition reads the sequence after the rows. A sequence that is in use would otherwise seem to be behind.
+// readPosition reads the highest id first, and the sequence afterward. In the opposite order, a sequence that is in use could
+// seem to be behind.
 func readPosition(ctx context.Context, db sqlschema.Prober, t *sqlschema.Table, c *sqlschema.Column, r sqlschema.Range) (at position, err error) {
 	if at.highest, at.hasRows, err = db.Highest(ctx, t, c, r); err != nil {
 		return at, err
@@ -324,14 +358,16 @@ func readPosition(ctx context.Context, db sqlschema.Prober, t *sqlschema.Table, 
 	return at, err
 }
 
-// checkPosition checks the next number of a PostgreSQL sequence against its range and the highest id in that.
+// checkPosition checks the next number of a PostgreSQL sequence. It must be above the highest id in the range r, and must not be
+// in the last 5% of r or beyond it.
 func checkPosition(s *sqlschema.Schema, t *sqlschema.Table, c *sqlschema.Column, r sqlschema.Range, at position) (problem string, statements []string) {
 	low := r.Max - (r.Max-r.Min)/20
 	switch {
 	case at.next == 0:
 	case at.isBehind():
 		return "will collide with rows that the table has, because the sequence is behind", []string{s.Advance(t, c, r)}
-	case at.next > r.Max && at.highest < low: // as after setval(max(id))
+	// The sequence has been set beyond its range, as setval(max(id)) does if the table has a partner's rows.
+	case at.next > r.Max && at.highest < low:
 		return problemRange, []string{s.Rewind(t, c, r)}
 	case at.next > low:
 		return fmt.Sprintf("are about to leave this side's range, which ends at %d; widen the column at all sides, and create the sync again, which chooses new ranges", r.Max), nil
