@@ -14,15 +14,22 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file fits a connector's ready ticket binding to one account. The ready binding assumes the product's defaults, which are
+// called stock here. An account may lack some fields, and has its own statuses and priorities. fitToAccount removes the rules
+// for missing fields, and rebuilds the maps from the categories into which the connector has sorted the account's values. It
+// edits the YAML text, so that the comments stay.
+
 // row is one row of a rule's map. A cell has one value for each local field.
 type row struct {
+	// name is the pact's value.
 	name  string
 	cells [][]string
-	// writeOnly means that the only cell is read by another row.
+	// writeOnly is true for a row of the form {write: VALUE}. It has a single cell, which another row reads.
 	writeOnly bool
 }
 
-// rowCategories has the categories that each value of the ticket pact reads, the best to write first.
+// rowCategories has, for each status and priority of the ticket pact, the categories whose values its row reads. The category
+// that is best to write comes first.
 var rowCategories = map[string][]connectors.Category{
 	"open":        {connectors.CategoryOpen},
 	"in_progress": {connectors.CategoryInProgress, connectors.CategoryWaiting},
@@ -95,12 +102,15 @@ func (f *fitter) sendStatusOnly() {
 	f.Text += `on_change: [{field: status, note: "` + wording.StatusChanged + `"}]` + "\n"
 }
 
-// replace sets a value under fields that the binding's test cases may depend on, and removes them.
+// replace sets a value under the key `fields`. It also removes the binding's test cases, because they may depend on the old
+// value.
 func (f *fitter) replace(value string, path ...string) {
 	f.Set(value, append([]string{"fields"}, path...)...)
 	f.Set("", "tests")
 }
 
+// fitRule fits the rule of the pact field name to the account. It removes the rule if the account lacks a local field or cannot
+// write it. A status that the system's own process governs keeps its rule.
 func (f *fitter) fitRule(name string, rule yamlfile.Node) {
 	locals := localsOf(rule)
 	fields := make([]connectors.FieldSchema, len(locals))
@@ -127,6 +137,8 @@ func (f *fitter) fitRule(name string, rule yamlfile.Node) {
 	}
 }
 
+// fitTable rebuilds the map of the status or the priority from the account's categories. stock has the rows of the ready
+// binding, which stay if they already fit. fields has the rule's local fields.
 func (f *fitter) fitTable(name string, stock []row, fields []connectors.FieldSchema) {
 	if slices.ContainsFunc(fields, func(s connectors.FieldSchema) bool { return len(s.Categories) == 0 }) {
 		return
@@ -159,7 +171,7 @@ func (f *fitter) fitTable(name string, stock []row, fields []connectors.FieldSch
 	}
 }
 
-// setRows replaces the map of a rule, and the comments of its rows, which would be wrong.
+// setRows replaces the map of a rule. It also removes the comments on the old rows, which would be wrong for the new rows.
 func (f *fitter) setRows(name string, rows []row, fields []connectors.FieldSchema) {
 	f.Set("{}", "fields", name, "map")
 	f.Text = mapComment.ReplaceAllString(f.Text, "$1")
@@ -180,8 +192,8 @@ func (f *fitter) fitConstants(name string, with yamlfile.Entry) {
 	}
 }
 
-// categoryRows returns the rows with the given names. A row for which the account has no value writes
-// that of its neighbor. The result is nil if a status field has nothing to write for done.
+// categoryRows returns a row for each of names, with the values of f in that row's categories. If the account has no value for a
+// row, the row writes the value of an adjacent row. The result is nil if a status field has nothing to write for done.
 func categoryRows(names []string, f *connectors.FieldSchema) []row {
 	rows := make([]row, len(names))
 	for i, name := range names {
@@ -216,12 +228,13 @@ func repeatsValues(rows []row) bool {
 	return len(lists.SortedSet(all)) < len(all)
 }
 
-// shareWaitingStatuses lists the waiting statuses in both rows. It is for a service desk in which each
-// reply switches between Waiting for support and Waiting for customer, which neither starts nor stops the work.
-// Without all, it leaves out those of the category waiting, which have a row of their own.
+// shareWaitingStatuses lists the waiting statuses in both the row open and the row inProgress. It is for a service desk in which
+// each reply switches between Waiting for support and Waiting for customer. Such a switch neither starts nor stops the work.
+//
+// If all is false, the statuses of the category waiting are left out, because they have a row of their own.
 func shareWaitingStatuses(open, inProgress *row, f *connectors.FieldSchema, all bool) {
 	if open.writeOnly || inProgress.writeOnly || len(f.Categories[connectors.CategoryInProgress]) == 0 {
-		return // all of them stand for both values already
+		return // the statuses already stand for both open and in_progress
 	}
 	for _, v := range f.Categories[connectors.CategoryOpen] {
 		if category.Waits(v) {
@@ -251,8 +264,8 @@ func fillEmptyRows(rows []row) []row {
 	return rows
 }
 
-// matrixRows returns the rows of a priority that follows from two fields, such as impact and urgency.
-// It takes two high values to make it urgent.
+// matrixRows returns the rows of a priority that follows from two fields, such as impact and urgency. Two normal values give
+// normal, and two high values give urgent. In each row, the most balanced combination comes first, and is therefore written.
 func matrixRows(a, b *connectors.FieldSchema) []row {
 	type cell struct {
 		values []string
@@ -280,7 +293,8 @@ func matrixRows(a, b *connectors.FieldSchema) []row {
 	return fillEmptyRows(rows)
 }
 
-// hasStockValues reports whether each field has exactly the values in its column, or lists none.
+// hasStockValues reports whether the account still has the product's default values. Each field must either have exactly the
+// values that stock uses for it, or list no values.
 func hasStockValues(stock []row, fields []connectors.FieldSchema) bool {
 	for i := range fields {
 		used := map[string]bool{}
@@ -296,7 +310,7 @@ func hasStockValues(stock []row, fields []connectors.FieldSchema) bool {
 	return true
 }
 
-// sameRows reports whether two tables read and write the same.
+// sameRows reports whether two tables read the same values and write the same values.
 func sameRows(a, b []row) bool {
 	return slices.EqualFunc(a, b, func(x, y row) bool {
 		return x.name == y.name && x.writeOnly == y.writeOnly && slices.Equal(x.cells[0], y.cells[0]) &&
@@ -304,7 +318,7 @@ func sameRows(a, b []row) bool {
 	})
 }
 
-// texts returns the text of a scalar, or those of a list.
+// texts returns the text of a scalar, or the texts in a list, including nested lists.
 func texts(n yamlfile.Node) (all []string) {
 	if text, ok := n.Text(); ok {
 		return []string{text}
@@ -318,6 +332,7 @@ func texts(n yamlfile.Node) (all []string) {
 	return all
 }
 
+// parseRows returns the rows of a rule's map. width is the number of local fields.
 func parseRows(table yamlfile.Node, width int) (rows []row) {
 	for _, e := range table.Entries() {
 		n, writeOnly := e.Value.Get("write")

@@ -25,6 +25,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file generates the two files that a user needs for a common sync. Pact returns a built-in pact, such as the pact for
+// tickets. Binding returns a connector's ready binding for such a pact. A connector supplies the body of that binding as YAML
+// text, and this package adds the header and edits the text to fit the pact.
+
 // Ticket is the name of the built-in pact for issue trackers and service desks.
 const Ticket = "ticket"
 
@@ -91,8 +95,8 @@ func Describe(builtinName string) (title, summary string) {
 	return d[0], d[1]
 }
 
-// Identify returns the name of the built-in pact that p is based on, or "". p may have any name,
-// members, writers and extras. It may add fields or leave out optional ones, but not both.
+// Identify returns the name of the built-in pact that p is based on, or "". p may have any name, members, writers and extras. p
+// may either add fields or leave out optional fields, but not both.
 func Identify(p *pact.Pact) string {
 	for _, name := range Names() {
 		original, err := baseOf(name, p)
@@ -161,11 +165,10 @@ type Target struct {
 	Options any
 	// Scope is keyed as in a binding file.
 	Scope map[string]string
-	// Record, unless it is empty, selects the binding for one record type, which gets exactly the
-	// names above.
+	// Record selects the binding for one record type, unless it is empty. That binding gets Name and System without a suffix.
 	Record crdt.Type
-	// Schema describes the object that the binding of the ticket pact names. That binding then has the
-	// account's fields, statuses and priorities. If Schema is empty, it has the product's defaults.
+	// Schema describes the account's tickets. If it is set, the binding for the ticket pact has the account's fields, statuses
+	// and priorities. If it is empty, the binding has the product's defaults.
 	Schema connectors.Schema
 }
 
@@ -193,12 +196,12 @@ const bindingDefaults = `share_number: true  # the other members see each record
 const ticketDefaults = `notes: {links: true, edits: true, commands: true}  # where only staff read them, users see the partners' numbers and lost edits, and can write /link or /sync
 `
 
-// Binding returns the complete file of the target's ready bindings for p, without the fields that
-// p lacks. A field that the site alone writes is only sent, and one that it may not write is only
-// received. The error wraps [ErrNoBinding] if there is no such binding.
+// Binding returns the complete file of the target's ready bindings for p, without the fields that p lacks. A field that only
+// this site may write is only sent. A field that this site may not write is only received. The error wraps [ErrNoBinding] if
+// there is no ready binding.
 //
-// If the pact has several record types, the file has one YAML document for each that the
-// system has, and its [Suffix] is appended to the names of each binding and system; see binding.LoadAll.
+// If the pact has several record types, the file has one YAML document for each type that the system has. [SystemName] then
+// extends the names of each binding and system.
 func Binding(p *pact.Pact, t Target) ([]byte, error) {
 	var all []connectors.ReadyBinding
 	builtinName := Identify(p)
@@ -240,9 +243,11 @@ func Binding(p *pact.Pact, t Target) ([]byte, error) {
 	return append(fmt.Appendf(nil, comment, t.Spec.Title, builtinName), bytes.Join(documents, []byte("---\n"))...), nil
 }
 
-// SystemName returns the name of a system that syncs the record type p.Record: BASE-PACT-TYPE, or BASE-PACT
-// if the type is named like its pact, or BASE for a pact with one type. One connection may serve several pacts
-// that have types of the same name. The name is valid, and differs from that of every other type.
+// SystemName returns the name of a system that syncs the record type p.Record. The name is valid, and differs from the name for
+// every other type.
+//
+// For a pact with one type, the name is base. Otherwise it is BASE-PACT-TYPE, or BASE-PACT if the type is named like its pact.
+// The pact is part of the name because one connection may serve several pacts that have types of the same name.
 func SystemName(base string, p *pact.Pact) string {
 	full := func(record crdt.Type) string {
 		switch {
@@ -331,14 +336,14 @@ func withSystemMax(body string) string {
 	return rulePattern("attachments").ReplaceAllStringFunc(body, func(rule string) string { return maxKey.ReplaceAllString(rule, "${1}system_max:") })
 }
 
-// allowsDefault reports whether site may send a ready binding's default for f. In a natural key, it would link
-// unrelated records.
+// allowsDefault reports whether site may send a ready binding's default value for f. The site must be a writer of f, and f must
+// have no pattern. f must not be in the natural key either, where a default would link unrelated records.
 func allowsDefault(p *pact.Pact, f *pact.Field, site crdt.Site) bool {
 	return f.MayWrite(site) && f.Pattern == "" && !slices.Contains(p.Key, f.Name)
 }
 
-// replaceRule replaces a field's rule, with the comments above it, in the body of a ready binding. If
-// there is such a rule, it also removes the test cases, which come last and may depend on it.
+// replaceRule replaces a field's rule, with the comments above it, in the body of a ready binding. If the body has that rule,
+// replaceRule also removes the test cases, which come last and may depend on the rule.
 func replaceRule(body string, field crdt.Field, replace func(string) string) string {
 	rule := rulePattern(field)
 	start := strings.Index("\n"+body, "\nfields:\n")
@@ -359,7 +364,7 @@ func rulePattern(field crdt.Field) *regexp.Regexp {
 // ruleStart matches the first line of a rule: its key, its value, and a comment.
 var ruleStart = regexp.MustCompile(`(?m)^(  \w+:) ?(.*?)( +#.*)?$`)
 
-// viaKey matches the key of a rule that only a written field may have.
+// viaKey matches the key `via` of a rule, which is not allowed for a field that is only sent.
 var viaKey = regexp.MustCompile(`(?m)^    via:.*\n(     .*\n)*`)
 
 // withDirection adds the direction that site has for f, whose writers are limited, to its rule.

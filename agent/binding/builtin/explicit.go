@@ -10,12 +10,16 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file fits ticket rules that a user has written in a connector's profile. Unlike the rules that come with a connector,
+// they are taken as intended, and are only completed.
+
 const explicitComment = `# The rules of the profile of %s for the built-in %s pact.
 # In a map, all values of a list are read, and the first is written. Other members never see this file.
 `
 
-// fitExplicit is fitToExtras and fitToAccount for ticket rules that a user has written. It adds only what those leave
-// open. A rule that does not fit the account stays, so that the checks report it. account may be empty.
+// fitExplicit does the work of fitToExtras and fitToAccount for ticket rules that a user has written. It removes the rules for
+// the extras that base lacks, and adds only the statuses and IDs that the user's rules leave open. A rule that does not fit the
+// account stays, so that the checks report it. account may be empty.
 func fitExplicit(body string, base *pact.Pact, account connectors.Schema) (string, error) {
 	f := fitter{Editor: yamlfile.Editor{Text: body}, account: account}
 	status, _ := base.Field("status")
@@ -54,8 +58,8 @@ func fitExplicit(body string, base *pact.Pact, account connectors.Schema) (strin
 // followedByID are the fields whose maps survive the renaming of a value.
 var followedByID = []string{"status", "priority", "type", "resolution"}
 
-// completeStatuses adds each status that a rule does not name to the row of its category. A rule without a map gets a
-// whole one. names are the statuses of the pact. It reports whether it has changed the rule.
+// completeStatuses adds each status that a rule does not name to the row of the status's category. A rule without a map gets a
+// complete map. names lists the statuses of the pact. The result is true if the rule was changed.
 func (f *fitter) completeStatuses(rule yamlfile.Node, names []string, local *connectors.FieldSchema) bool {
 	if slices.ContainsFunc(rule.Entries(), func(e yamlfile.Entry) bool { return slices.Contains([]string{"unmapped", "read", "write"}, e.Key) }) {
 		return false // the author has decided about the other statuses
@@ -75,7 +79,8 @@ func (f *fitter) completeStatuses(rule yamlfile.Node, names []string, local *con
 	for _, e := range table.Entries() {
 		named = append(named, texts(e.Value)...)
 	}
-	for _, name := range []string{waiting, "open", "in_progress", "done"} { // in_progress takes the waiting ones only if they have no row
+	// The row waiting comes first, so that in_progress gets the waiting statuses only if they have no row of their own.
+	for _, name := range []string{waiting, "open", "in_progress", "done"} {
 		cells := texts(table.Child(name))
 		if len(cells) == 0 { // the row is missing, or is only written
 			continue

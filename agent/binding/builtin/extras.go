@@ -14,10 +14,14 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// Extra is something that the ticket pact has only on request, because it shares more about people, or needs
-// permissions and settings that not every account has. Ready bindings have a rule for it if their system allows.
+// This file handles the optional parts of the ticket pact, called extras, such as a due date or a waiting status. PactWith adds
+// the requested extras to the pact. A ready binding has rules for all extras that its system supports, and fitToExtras removes
+// the rules that a pact does not need.
+
+// Extra is a field or status that the ticket pact has only on request. An extra either shares more about people, or needs
+// permissions and settings that not every account has. A ready binding has a rule for it if the system supports it.
 type Extra struct {
-	// Name is that of the field, or "waiting" for the status.
+	// Name is the name of the field, or "waiting" for the extra status.
 	Name    string
 	Summary string
 	// definition is the field's YAML.
@@ -82,8 +86,8 @@ func withExtras(builtinName, body string, names []string) (string, error) {
 	return body, nil
 }
 
-// baseOf returns a built-in pact with the name, the members and the extras of p. A field that has only the name of
-// an extra is the members' own.
+// baseOf returns the built-in pact builtinName with the name, the members and the extras of p. A field of p that is named like
+// an extra but is defined differently does not count as that extra.
 func baseOf(builtinName string, p *pact.Pact) (*pact.Pact, error) {
 	names := ExtraNames(builtinName)
 	_, full, err := PactWith(builtinName, names, p.Name, p.Members...)
@@ -104,13 +108,14 @@ func baseOf(builtinName string, p *pact.Pact) (*pact.Pact, error) {
 	return base, err
 }
 
-// sameDefinition reports whether a field is like that of a built-in pact.
+// sameDefinition reports whether got has the same type, target and values as want, a field of a built-in pact.
 func sameDefinition(got, want *pact.Field) bool {
 	return got.Type == want.Type && got.To == want.To && slices.Equal(got.Values, want.Values)
 }
 
-// WaitingConstants returns the values of other local fields that a system requires with the local status, if that is its
-// status for tickets on hold. stock is the result of [StockTicketRules].
+// WaitingConstants returns the values that a system requires in other local fields when a ticket is put on hold, such as a
+// reason. It returns nil unless status is the local status that the ready binding has for waiting. stock is the result of
+// [StockTicketRules].
 func WaitingConstants(stock string, account connectors.Schema, status string) map[string]string {
 	doc, _ := yamlfile.Parse("", []byte(stock))
 	if doc == nil || !slices.Equal(texts(doc.Node("/fields/status/map/"+waiting)), []string{status}) {
@@ -128,8 +133,10 @@ func WaitingConstants(stock string, account connectors.Schema, status string) ma
 // waitingRow matches the row of the waiting status under map and under with.
 var waitingRow = regexp.MustCompile(`(?m)^      waiting:.*\n`)
 
-// fitToExtras fits the body of a ready ticket binding, which has all extras, to those of base. In the body, the
-// row waiting repeats the values of other rows, which read them if the pact has no such status.
+// fitToExtras fits the body of a ready ticket binding, which has rules for all extras, to the extras that the pact base has.
+//
+// In the body, each status in the row waiting is also listed in another row. If the pact has no waiting status, the row waiting
+// is removed. Otherwise its statuses are removed from the other rows.
 func fitToExtras(body string, base *pact.Pact) (string, error) {
 	for _, e := range Extras(Ticket) {
 		if _, ok := base.Field(crdt.Field(e.Name)); !ok {
@@ -162,9 +169,9 @@ func fitToExtras(body string, base *pact.Pact) (string, error) {
 	return f.Text, f.Err
 }
 
-// fitChoices leaves only the account's values in the map of a type or a resolution, and adds the account's other types.
-// A row that has none left
-// writes the value of the first that has. The rule is removed if there is no such row.
+// fitChoices fits the map of the type or the resolution to the account. It removes the values that the account lacks. For the
+// type, it also adds the account's other types. A row that has no value left writes the value of the first row that still has a
+// value. If no row has a value, the whole rule is removed.
 func (f *fitter) fitChoices(name string, rows []row, field connectors.FieldSchema) {
 	if len(field.Values) == 0 {
 		return

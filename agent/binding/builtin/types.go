@@ -7,7 +7,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// typeNames recognizes the types of the ticket pact in the names that teams give to their own. The first that matches applies.
+// typeNames recognizes the types of the ticket pact in the names that teams give to their own issue types. For example, Defect
+// is a bug. The first pattern that matches applies.
 var typeNames = []struct {
 	row     string
 	pattern *regexp.Regexp
@@ -20,8 +21,8 @@ var typeNames = []struct {
 	{"task", regexp.MustCompile(`(?i)\b(task|chore)\b`)},
 }
 
-// addOtherTypes adds the account's types that no row reads, so that every type has a counterpart. A type whose name
-// says nothing, such as Spike, is read like a task.
+// addOtherTypes adds to rows the account's types that no row reads yet, so that every type has a counterpart. A type whose name
+// matches no pattern, such as Spike, is read like a task.
 func addOtherTypes(rows []row, field *connectors.FieldSchema) {
 	reader := func(local string) int {
 		return slices.IndexFunc(rows, func(r row) bool {
@@ -53,7 +54,8 @@ func addOtherTypes(rows []row, field *connectors.FieldSchema) {
 	if at < 0 {
 		return
 	}
-	for _, name := range []string{"subtask", "question"} { // a project that has tasks writes these as tasks
+	// If the project has tasks, but no subtasks or questions, these are written as tasks.
+	for _, name := range []string{"subtask", "question"} {
 		if i := named(name); i >= 0 && rows[i].writeOnly && !rows[at].writeOnly && len(rows[at].cells) > 0 {
 			rows[i].cells = rows[at].cells[:1]
 		}
@@ -61,8 +63,10 @@ func addOtherTypes(rows []row, field *connectors.FieldSchema) {
 	if len(unknown) == 0 {
 		return
 	}
+	// If the project has no tasks, they are written as some other type. The unknown types then join the row of that type. In the
+	// row task they would be written, and the other side's tasks would become spikes.
 	if task := &rows[at]; task.writeOnly && len(task.cells) > 0 && reader(task.cells[0][0]) >= 0 {
-		at = reader(task.cells[0][0]) // the other side's tasks must not become spikes
+		at = reader(task.cells[0][0])
 	} else {
 		task.writeOnly = false
 	}
