@@ -33,8 +33,9 @@ type File struct {
 	stored  []byte // the content on disk
 	content []byte
 	system  string
-	index   int      // of the system's document
-	named   []string // the people files that the stored document names
+	// index is the position of the system's document among the file's documents.
+	index int
+	named []string // the people files that the stored document names
 }
 
 // Open reads the file at path and finds the document of a system.
@@ -46,7 +47,8 @@ func Open(path, system string) (*File, error) {
 	return Parse(path, content, system)
 }
 
-// Parse is like Open for a trusted content of the file.
+// Parse is like Open, but takes the file's content instead of reading it. The content must be trusted, because Read allows every
+// people file that it names.
 func Parse(path string, content []byte, system string) (*File, error) {
 	f := &File{Path: path, stored: content, content: content, system: system, People: map[string]string{}}
 	if documents := yamlfile.Split(content); len(documents) > 1 {
@@ -115,9 +117,10 @@ func (f *File) Header() (*binding.Header, []binding.Finding) {
 	return binding.LoadHeader(f.Path, binding.SourceFor(yamlfile.Split(f.content)[f.index], f.system), binding.Sources{Read: f.Read})
 }
 
-// Read returns a people file by its path relative to f. Unless the document on disk names it, the file
-// must be in f's directory or below, also after following links. The error for any other file does
-// not reveal whether it exists or what it contains.
+// Read returns a people file by its path relative to f. A file that the document on disk names may be anywhere. Any other file
+// must be in f's directory or below, even after following links, and must be a people file.
+//
+// The error for a file that is not allowed does not reveal whether the file exists or what it contains.
 func (f *File) Read(name string) (content []byte, err error) {
 	dir := filepath.Dir(f.Path)
 	switch {
@@ -129,7 +132,7 @@ func (f *File) Read(name string) (content []byte, err error) {
 	if root, err := os.OpenRoot(dir); err == nil {
 		defer root.Close()
 		if info, err := root.Stat(name); err == nil && info.Mode().IsRegular() && info.Size() <= yamlfile.MaxBytes {
-			content, _ = root.ReadFile(name) // Parse rejects a missing content
+			content, _ = root.ReadFile(name) // after an error, content is empty and is rejected below
 		}
 	}
 	if doc, _ := yamlfile.Parse(name, content); doc == nil || doc.Kind() != binding.KindPeople {

@@ -17,13 +17,18 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file changes several configuration files as one, possibly much later. For example, a user adds a field to a sync. The
+// binding may get its new rule only after the partner has accepted the new version of the pact. Log.Save stores the change in
+// the agent's data directory, and Log.WriteDue writes the files once that version is in effect.
+
 // changesDir is the part of an agent's data directory that has the changes that are not written yet.
 const changesDir = "changes"
 
-// Change replaces several configuration files as one. It is a redo log: [Log.Save] commits it, and [Log.WriteDue]
-// writes the files, again after a crash.
+// Change replaces several configuration files as one. It works like a redo log: [Log.Save] commits the change, and
+// [Log.WriteDue] writes the files. After a crash, WriteDue writes them again.
 type Change struct {
-	// Terms is the encoded version of a pact with which the change takes effect. Without it, that is at once.
+	// Terms is the encoded version of a pact. The change takes effect together with that version. If Terms is empty, the change
+	// takes effect at once.
 	Terms []byte `json:"terms,omitempty"`
 	// By, Reason and Plan are for the history of the bindings.
 	By     string `json:"by"`
@@ -33,7 +38,8 @@ type Change struct {
 	Files []Replacement `json:"files"`
 }
 
-// Replacement is the old and the new content of a file. Each is nil if there is no file.
+// Replacement is the old and the new content of a file. Old is nil for a file that is created, and New is nil for a file that is
+// removed.
 type Replacement struct {
 	// Path is relative to the directory of the agent's file, unless it is absolute.
 	Path string `json:"path"`
@@ -57,8 +63,8 @@ func (l Log) resolve(path string) string {
 	return filepath.Join(dir, path)
 }
 
-// Save stores c in place of any change with the same terms. It fails with adminrpc.CodeStale if a file lacks its old
-// content.
+// Save stores c, and replaces any saved change with the same terms. It fails with adminrpc.CodeStale if a file no longer has the
+// content Replacement.Old.
 func (l Log) Save(c *Change) error {
 	for _, r := range c.Files {
 		path := l.resolve(r.Path)
@@ -72,7 +78,7 @@ func (l Log) Save(c *Change) error {
 	return l.store(c)
 }
 
-// SaveInverse stores the change that undoes c, however much of that is written.
+// SaveInverse stores a change that undoes c. That works whether none, some or all of the files of c have been written.
 func (l Log) SaveInverse(c *Change) error {
 	inverse := &Change{By: c.By}
 	for _, r := range slices.Backward(c.Files) {
@@ -92,7 +98,7 @@ func (l Log) store(c *Change) error {
 	return atomicfile.WriteFile(l.path(c.Terms), content)
 }
 
-// ErrStale returns the error for a change that began with other files than the present ones.
+// ErrStale returns the error for a change whose files were modified after the change was prepared.
 func ErrStale() error {
 	return adminrpc.Refusedf(adminrpc.CodeStale, "the setup was changed in the meantime, so nothing was saved").
 		WithHint("look at it again, and repeat your change")
@@ -127,7 +133,8 @@ func (l Log) Waiting(terms []byte) (map[string][]byte, error) {
 	return l.contents(c)
 }
 
-// contents returns the new files of c with the edits that they have got since it was saved.
+// contents returns the content that each file of c should get, by full path. It keeps the edits that were made to the files
+// after c was saved.
 func (l Log) contents(c *Change) (map[string][]byte, error) {
 	all := map[string][]byte{}
 	for _, r := range c.Files {
@@ -143,9 +150,10 @@ func (l Log) contents(c *Change) (map[string][]byte, error) {
 	return all, nil
 }
 
-// Due returns the changes whose terms have taken effect, and deletes those whose terms never will.
+// Due returns the saved changes whose terms have taken effect. active has the pacts that are in effect. Due deletes a change if
+// the members have agreed on other terms under the same version number.
 func (l Log) Due(active []*pact.Pact) (due []*Change, err error) {
-	entries, _ := os.ReadDir(filepath.Join(l.Dir, changesDir)) // the first change creates it
+	entries, _ := os.ReadDir(filepath.Join(l.Dir, changesDir)) // the directory is missing until the first change is saved
 	for _, entry := range entries {
 		if filepath.Ext(entry.Name()) != ".json" {
 			continue
@@ -166,7 +174,9 @@ func (l Log) Due(active []*pact.Pact) (due []*Change, err error) {
 	return due, nil
 }
 
-// agreedInstead returns the version that the members have agreed under the number of terms, if they have.
+// agreedInstead returns the encoded pact that the members have agreed on under the version number that terms has. It may or may
+// not equal terms. isDecided is false if the pact has not reached that version yet. For empty or invalid terms, the result is
+// nil and true.
 func agreedInstead(terms []byte, active []*pact.Pact) (agreed []byte, isDecided bool) {
 	proposed, err := pact.Decode(terms)
 	if err != nil {
@@ -179,7 +189,8 @@ func agreedInstead(terms []byte, active []*pact.Pact) (agreed []byte, isDecided 
 	return cmp.Or(p.Earlier(proposed.Version), p).Encode(), true
 }
 
-// WriteDue writes the files of the changes that are due. It returns the last of those, or a zero change.
+// WriteDue writes the files of the changes that are due. It returns By, Reason and Plan of the last change that it wrote, or a
+// zero Change.
 func (l Log) WriteDue(active []*pact.Pact) (last Change, err error) {
 	due, err := l.Due(active)
 	if err != nil {
@@ -203,6 +214,7 @@ func (l Log) WriteDue(active []*pact.Pact) (last Change, err error) {
 	return last, nil
 }
 
+// write gives the file at path the given content. A nil content removes the file.
 func write(path string, content []byte) error {
 	switch now, err := os.ReadFile(path); {
 	case bytes.Equal(now, content):

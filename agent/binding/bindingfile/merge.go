@@ -9,8 +9,12 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// mergeFile returns the file now with the differences between old and next, which win where both have changed a key.
-// A partner may accept a change days later, and the edits in between must stay.
+// This file merges a saved change into a binding file that has been edited since. A partner may accept a change days later, and
+// the edits in between must stay. The merge has three inputs: old is the file when the change was saved, next is the file as the
+// change wants it, and now is the file today.
+
+// mergeFile applies the differences between old and next to now, document by document. If both next and now have changed a key,
+// next wins. A nil content means that there is no file.
 func mergeFile(old, next, now []byte) ([]byte, error) {
 	switch {
 	case bytes.Equal(now, old), bytes.Equal(now, next), next == nil:
@@ -51,7 +55,7 @@ func documents(content []byte) (names []string, texts map[string]string) {
 	return names, texts
 }
 
-// mergeKeys merges the mapping at path of three documents.
+// mergeKeys is mergeFile for the mapping at path within one document. It returns the whole document.
 func mergeKeys(old, next, now string, path ...string) (_ string, err error) {
 	if old == next {
 		return now, nil
@@ -62,7 +66,8 @@ func mergeKeys(old, next, now string, path ...string) (_ string, err error) {
 		case value == Value(old, at...), value == Value(now, at...):
 		case value == "":
 			now, err = yamlfile.Remove(now, at...)
-		case Value(now, at...) == "" && Value(old, at...) != "": // a rule that was removed must not share again
+		// The user has removed this key since. It stays removed, because restoring a rule would share its field again.
+		case Value(now, at...) == "" && Value(old, at...) != "":
 		case len(at) == 2 && at[0] == "fields" && Value(now, at...) != Value(old, at...):
 			now, err = mergeKeys(expandRule(old, at), expandRule(next, at), expandRule(now, at), at...)
 		case Node(next, at...).Shape() == yamlfile.Mapping && Node(now, at...).Shape() == yamlfile.Mapping:
@@ -77,7 +82,8 @@ func mergeKeys(old, next, now string, path ...string) (_ string, err error) {
 	return now, nil
 }
 
-// SetInRule is like yamlfile.Set for a key of a field's rule, which may have the short form.
+// SetInRule is like yamlfile.Set for a key within a field's rule. It first expands a rule in the short form, such as
+// `title: summary`.
 func SetInRule(text, field, value string, path ...string) (string, error) {
 	rule := []string{"fields", field}
 	return yamlfile.Set(expandRule(text, rule), value, append(rule, path...)...)
