@@ -10,6 +10,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file writes a pact as YAML, and lists the differences between two versions of a pact. Both Format and Diff work from
+// settings, which flattens a pact to a list of keys and values.
+
 // setting is one key of a pact file, with its value on one line.
 type setting struct {
 	path  []string // from the root, such as {"fields", "title"}
@@ -133,7 +136,7 @@ func formatField(f *pact.Field) string {
 	)
 }
 
-// The following functions format a value as YAML, and return "" for an empty one.
+// The following functions format a value as YAML, and return "" for an empty value.
 
 // mapping takes alternating keys and formatted values, and leaves out the empty values.
 func mapping(pairs ...string) string {

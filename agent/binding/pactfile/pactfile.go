@@ -18,6 +18,7 @@ import (
 // Kind is the kind of a pact file.
 const Kind = "Pact"
 
+// file is the top level of a pact file. The tag `doc` of each key is its text in the reference.
 type file struct {
 	Metadata struct {
 		Name    crdt.Pact `yaml:"name,required" doc:"name of the pact: lower-case letters, digits and inner hyphens"`
@@ -203,6 +204,7 @@ func loadFields(doc *yamlfile.Document, root string, in map[string]field) (out [
 	return out
 }
 
+// field converts the definition of the field name, which is at path in doc.
 func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 	writers := f.Writers
 	single := doc.Has(path + "/writer")

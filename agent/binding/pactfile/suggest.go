@@ -13,6 +13,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file turns the problems that package pact finds into findings that help the file's author. A pact.Problem has a path and
+// a message. reportProblem finds the exact value in the file, and adds a suggestion such as the name that was probably meant.
+
 // quotedValue extracts the offending value from the message of a pact.Problem.
 var quotedValue = regexp.MustCompile(`"([^"]*)"`)
 
@@ -94,6 +97,7 @@ func missingKeySuggestion(part string) string {
 	return "add it"
 }
 
+// reportKey adds a finding about the key or primary key of a record type. word is the field name that message quotes, if any.
 func reportKey(p *pact.Pact, n yamlfile.Node, message, word string) {
 	if field, _, ok := strings.Cut(message, " may be empty"); ok {
 		for _, item := range n.Items() {
@@ -111,7 +115,7 @@ func reportKey(p *pact.Pact, n yamlfile.Node, message, word string) {
 	n.Fail("pact.invalid", yamlfile.DidYouMean(word, fields), "%s", message)
 }
 
-// reportField adds a finding about one key of a field.
+// reportField adds a finding about one key in the definition of the field f. part is the name of that key, such as "type".
 func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message string) {
 	const removeKey = "remove the key"
 	var suggestion string
@@ -164,8 +168,9 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 	n.Fail("pact.invalid", suggestion, "%s", message)
 }
 
-// explainMisplacedFields replaces the findings about an entry of related that is a field, as a line
-// that was appended to the file is. doc is nil only if the findings are about the file's syntax.
+// explainMisplacedFields handles a field that is defined under the key `related`, which lists record types. That happens if a
+// user appends a field to the end of the file. The findings about such an entry are replaced by one finding that explains the
+// mistake. doc is nil only if the findings are about the file's syntax.
 func explainMisplacedFields(doc *yamlfile.Document, findings []yamlfile.Finding) []yamlfile.Finding {
 	if doc == nil {
 		return findings

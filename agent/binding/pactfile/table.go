@@ -9,6 +9,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file reads and writes the keys `table` and `column`. A pact that was generated from an SQL database uses them to describe
+// its tables, so that the other sites can create or find matching tables.
+
 type table struct {
 	Name        string         `yaml:"name,required" doc:"name of the table, without quotes; in PostgreSQL as schema.name unless the schema is public"`
 	Dialect     string         `yaml:"dialect,required" as:"dialect" doc:"kind of database, in whose terms the columns' types are given"`
@@ -78,7 +81,7 @@ func FormatTable(t *pact.Table) string {
 		"unique", enclose("[", lists.Map(t.Unique, list), "]"), "foreign_keys", enclose("[", keys, "]"))
 }
 
-// FormatColumn returns the value of a field's key column, or "" if it has none.
+// FormatColumn returns the value of the key `column` for f, or "" if the pact describes no column for f.
 func FormatColumn(f *pact.Field) string {
 	c := f.Column
 	if c == nil {
