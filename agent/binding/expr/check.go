@@ -14,6 +14,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file checks the types in an expression. When a binding is loaded, the types of the system's fields are unknown, so
+// it.NAME may have any type. CheckFields, CheckValue and ResultFits repeat the check once the system's schema is known.
+
 // pactType returns the CEL type of a pact value.
 func pactType(t pact.FieldType) *cel.Type {
 	switch t {
@@ -67,14 +70,14 @@ func writeTypes(k connectors.FieldKind) []*cel.Type {
 	return nil
 }
 
-// assignable reports whether got is one of want, an optional of one, or unknown until run time. An
-// empty want accepts every type.
+// assignable reports whether the type got is acceptable: it is among want, is an optional of a type in want, is null, or is
+// unknown until run time. An empty want accepts every type.
 func assignable(got *cel.Type, want []*cel.Type) bool {
 	if got.Kind() == types.OpaqueKind && got.TypeName() == "optional_type" && len(got.Parameters()) == 1 {
 		got = got.Parameters()[0]
 	}
-	return len(want) == 0 || got.Kind() == types.DynKind || got.Kind() == types.NullTypeKind || got.Kind() == types.TypeParamKind ||
-		lists.ContainsBy(want, (*cel.Type).Kind, got.Kind())
+	fitsAnyType := got.Kind() == types.DynKind || got.Kind() == types.NullTypeKind || got.Kind() == types.TypeParamKind
+	return len(want) == 0 || fitsAnyType || lists.ContainsBy(want, (*cel.Type).Kind, got.Kind())
 }
 
 func typeNames(ts []*cel.Type) string {
@@ -99,8 +102,8 @@ func (p *Program) Members() []Member {
 	return out
 }
 
-// CheckMembers reports whether the expression at n uses only the known members of `it`, and adds a
-// finding for each other one. It returns false for a nil Program.
+// CheckMembers reports whether the expression at n uses only the known members of `it`. It adds a finding for each unknown
+// member. It returns false for a nil Program.
 func (p *Program) CheckMembers(n yamlfile.Node, known ...string) (ok bool) {
 	if p == nil {
 		return false

@@ -10,6 +10,10 @@ import (
 	"cel.dev/cel-go/common/types"
 )
 
+// This file analyzes a condition without evaluating it. Program.Tests lists how the condition uses each field. For example,
+// `"partner" in it.labels && it.group != "HR"` has two tests: an element of labels equals "partner", and, negated, group equals
+// "HR". Callers use the tests to check the literals against the system, or to find the label that would share a ticket.
+
 // A Comparison is how a [Test] compares a value with its literals.
 type Comparison string
 
@@ -38,19 +42,20 @@ func (c Comparison) Holds(text, literal string) bool {
 
 // A Test is one use of a field in a condition.
 type Test struct {
-	// Field is the member of `it`, or "" if it may be any.
+	// Field is the member of `it` that is tested. It is "" if the expression may read any member.
 	Field      string
 	Comparison Comparison
-	// Literals are alternatives. Null is "".
+	// Literals has the values that the field is compared with. Any one of them passes the comparison. Null appears as "".
 	Literals []string
-	// Element means that the field is a list, of which any element may pass the comparison.
+	// Element is true if the field is a list, and any one of its elements may pass the comparison.
 	Element bool
-	// Negated means that passing the comparison can only make the condition false. Otherwise it can only
-	// make it true.
+	// Negated is true if passing the comparison can only make the condition false, as with !=. If Negated is false, passing the
+	// comparison can only make the condition true.
 	Negated bool
 }
 
-// Tests returns a test for every use of `it` in a condition.
+// Tests returns a test for every use of `it` in a condition. The test's Comparison is Unknown unless the use is a comparison
+// with literals whose result passes only through !, && and ||.
 func (p *Program) Tests() (all []Test) {
 	for _, a := range p.accesses() {
 		test, result := comparisonOf(a.expr)
@@ -75,7 +80,8 @@ func (p *Program) Tests() (all []Test) {
 	return all
 }
 
-// comparisonOf returns the comparison of e with literals, and the expression that has its result.
+// comparisonOf returns the test that compares e with literals, and the enclosing expression that yields the comparison's result.
+// The test is zero if e is used in another way.
 func comparisonOf(e celast.NavigableExpr) (Test, celast.NavigableExpr) {
 	if e.Kind() == celast.SelectKind && e.AsSelect().IsTestOnly() {
 		return Test{Comparison: Equals, Literals: []string{""}, Negated: true}, e

@@ -39,12 +39,14 @@ const (
 // Compiler compiles expressions with CEL's standard functions, the strings extension and optional
 // values. None of these reads the clock.
 type Compiler struct {
-	// Tables is the value of the variable Tables.
+	// Tables has the binding's lookup tables, which expressions read as tables.NAME.
 	Tables value.Value
 
-	variables []string // see With
+	// variables lists the variables besides `it` and tables that expressions may use. With sets it.
+	variables []string
 	base      *cel.Env
-	env       map[string]*cel.Env // by the type of `it`
+	// env caches the environment for each type of `it`.
+	env map[string]*cel.Env
 }
 
 var baseEnv = sync.OnceValues(func() (*cel.Env, error) {
@@ -161,6 +163,7 @@ func (c Compiler) compile(n yamlfile.Node, key string, it *cel.Type, want ...*ce
 	return c.compileSource(n, key, source, it, want...)
 }
 
+// compileSource is like compile for the given source. It also warns of an expression that may be too expensive.
 func (c Compiler) compileSource(n yamlfile.Node, key, source string, it *cel.Type, want ...*cel.Type) *Program {
 	env, err := c.envFor(it)
 	if err != nil {
@@ -190,7 +193,8 @@ func (c Compiler) compileSource(n yamlfile.Node, key, source string, it *cel.Typ
 	if !c.bind(n, p) {
 		return nil
 	}
-	// The estimate is unbounded if CEL does not know the size of some result, which is no reason to warn of a single loop.
+	// The estimate is unbounded if CEL does not know the size of some result. That alone is no reason for a warning, so an
+	// unbounded estimate counts only for nested loops.
 	if steps, err := env.EstimateCost(ast, costEstimator{}); err == nil && steps.Max > maxCost && (steps.Max < math.MaxUint64 || p.loopDepth() > 1) {
 		n.Warn("binding.expression", "use a table, or fewer loops", "%s: for typical values (texts of %d bytes, lists of %d elements) it may take %d steps, but the limit is %d: %s",
 			key, typicalTextBytes, typicalListLength, steps.Max, maxCost, p.costReason())
@@ -206,6 +210,7 @@ func typeSuggestion(types []*cel.Type) string {
 	return "convert with string(), int(), double(), timestamp()"
 }
 
+// newProgram prepares a checked expression for evaluation, with its limits and its conversions of empty values.
 func newProgram(env *cel.Env, ast *cel.Ast, key string) (*Program, error) {
 	plan := func(renamed map[string]string) (cel.Program, error) {
 		converted, err := convertEmpty(env, ast, renamed)
@@ -221,7 +226,8 @@ func newProgram(env *cel.Env, ast *cel.Ast, key string) (*Program, error) {
 	p := &Program{key: key, source: ast.Source().Content(), compiled: run, ast: ast.NativeRep(), output: ast.OutputType()}
 	p.strict = sync.OnceValues(func() (cel.Program, error) { return plan(strictOperators) })
 	p.names = p.NamesIn("it")
-	if slices.Contains(p.names, "") { // it sorts first
+	// The name "" stands for a use of `it` that may read any member. It sorts first.
+	if slices.Contains(p.names, "") {
 		p.names, p.readsAny = p.names[1:], true
 	}
 	return p, nil

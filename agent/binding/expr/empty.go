@@ -13,9 +13,11 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Connectors report every empty field as null. So that an expression needs no guards, null is an
-// empty list wherever a list is expected, and an empty text wherever a text is. That depends only on
-// the expression, so a test without the system's schema has the same result as the agent.
+// This file makes empty fields easy to use in expressions. Connectors report every empty field as null, so `"x" in it.labels`
+// would fail for a ticket without labels. convertEmpty therefore rewrites the expression: null becomes an empty list wherever a
+// list is expected, and an empty text wherever a text is expected.
+//
+// The rewriting depends only on the expression. So a test case without the system's schema has the same result as the agent.
 
 // The functions that convertEmpty inserts. An expression cannot spell their names.
 const (
@@ -56,7 +58,8 @@ func dropNulls(v ref.Val) ref.Val {
 	return types.NewRefValMap(types.DefaultTypeAdapter, out)
 }
 
-// conversionFor returns the function that makes an empty e fit the place where it is used, or "".
+// conversionFor returns the name of the conversion that e needs in case it is null, given how e is used. For example, the
+// operand of size() needs asList. The result is "" if no conversion applies.
 func conversionFor(e celast.NavigableExpr) string {
 	parent, ok := e.Parent()
 	switch {
@@ -100,8 +103,8 @@ func testsPresence(e celast.Expr) bool {
 	return e.Kind() == celast.SelectKind && e.AsSelect().IsTestOnly() || isCall(e, operators.OptSelect, operators.OptIndex)
 }
 
-// convertEmpty returns the checked expression with the conversions of conversionFor. It also replaces
-// the functions that are keys of renamed. It does not modify checked.
+// convertEmpty returns a copy of the checked expression with the conversions of conversionFor inserted. It also replaces each
+// function that is a key of renamed by the function that renamed gives for it.
 func convertEmpty(env *cel.Env, checked *cel.Ast, renamed map[string]string) (*cel.Ast, error) {
 	conversions := map[int64]string{}
 	for _, e := range celast.MatchDescendants(celast.NavigateAST(checked.NativeRep()), celast.AllMatcher()) {
@@ -132,8 +135,8 @@ func convertEmpty(env *cel.Env, checked *cel.Ast, renamed map[string]string) (*c
 	return converted, issues.Err()
 }
 
-// FailsIfEmpty returns the sorted members of `it` that the expression uses where null is an error, as
-// in it.total > 5, and that it nowhere tests for being empty.
+// FailsIfEmpty returns the sorted members of `it` for which an empty value would make the expression fail, as in it.total > 5.
+// It omits a member that the expression tests for being empty anywhere, as in it.total != null.
 func (p *Program) FailsIfEmpty() []string {
 	failing, guarded := map[string]bool{}, map[string]bool{}
 	for _, a := range p.accesses() {

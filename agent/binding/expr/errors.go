@@ -35,7 +35,9 @@ func explainCompileError(source string, row, column int, message string, isMap b
 	if strings.HasPrefix(message, "Syntax error") {
 		m.message, m.suggestion = "invalid CEL syntax", "compare with ==, combine conditions with && and ||, and quote strings"
 		for _, op := range foreignOperators {
-			if rest, ok := strings.CutPrefix(string(text[column:]), op.foreign); ok && !strings.HasPrefix(rest, "=") && (op.foreign == "=" || strings.HasPrefix(rest, " ") || strings.HasPrefix(rest, "(")) {
+			rest, ok := strings.CutPrefix(string(text[column:]), op.foreign)
+			endsThere := op.foreign == "=" || strings.HasPrefix(rest, " ") || strings.HasPrefix(rest, "(")
+			if ok && !strings.HasPrefix(rest, "=") && endsThere {
 				m.message = "CEL has no operator " + op.foreign
 				m.suggestion = "write " + op.cel
 				break
@@ -50,8 +52,9 @@ func explainCompileError(source string, row, column int, message string, isMap b
 	return m
 }
 
-// undeclaredName explains a reference to an undeclared name. For a function, the compiler's
-// position is that of the parenthesis after the name, so it is moved back.
+// undeclaredName explains a reference to an undeclared name in the line text. similar is the name that the compiler suggests, or
+// "". isMap is true if `it` has named members. For a function, the compiler reports the position of the parenthesis, so the
+// position is moved back to the name.
 func (m compileError) undeclaredName(text []rune, name, similar string, isMap bool) compileError {
 	before := string(text[:min(len(text), m.column+len([]rune(name)))])
 	if at := strings.LastIndex(before, name); at >= 0 {
@@ -61,7 +64,9 @@ func (m compileError) undeclaredName(text []rune, name, similar string, isMap bo
 	called, method := strings.HasPrefix(rest, "("), m.column > 0 && text[m.column-1] == '.'
 	m.message = "unknown name " + name
 	switch {
-	case similar != "" && (similar != Tables || !isMap): // the field labels is only two letters away
+	// A user who writes labels means it.labels. The compiler would suggest the variable tables, which differs by only two
+	// letters.
+	case similar != "" && (similar != Tables || !isMap):
 		m.suggestion = `did you mean "` + similar + `"?`
 	case called || method:
 		m.message, m.suggestion = "unknown function "+name, "use CEL's standard and string functions; expressions cannot access the clock, files or the network"

@@ -24,15 +24,21 @@ type Program struct {
 	key      string // the YAML key, such as "read", for messages
 	source   string
 	compiled cel.Program
-	strict   func() (cel.Program, error) // see strictOperators
-	ast      *celast.AST
-	output   *cel.Type
-	names    []string // see Names
-	readsAny bool     // see Reads
+	// strict returns a variant of the program whose comparisons fail on operands of different types. EvalBool uses it.
+	strict func() (cel.Program, error)
+	ast    *celast.AST
+	output *cel.Type
+	// names has the sorted members of `it` that the expression names.
+	names []string
+	// readsAny is true if the expression may read any member of `it`, for example in a loop.
+	readsAny bool
 
-	tables     ref.Val   // those that it names, or nil
-	tablesText string    // their encoding
-	variables  Variables // see With
+	// tables has the binding's lookup tables that the expression names, or is nil.
+	tables ref.Val
+	// tablesText is the encoding of tables, for Definition.
+	tablesText string
+	// variables has the values of the variables besides `it`. With sets it.
+	variables Variables
 }
 
 // Source returns the text of the expression, or "" if p is nil.
@@ -66,8 +72,8 @@ func (p *Program) Eval(it value.Value) (value.Value, *model.Problem) {
 	return v, nil
 }
 
-// EvalBool is like Eval for a condition. One that is true only because it compares values of different
-// types is a problem.
+// EvalBool is like Eval for a condition. If the condition is true only because it compares values of different types, the result
+// is a problem. For example, it.private != "true" would hold for every boolean.
 func (p *Program) EvalBool(it value.Value) (bool, *model.Problem) {
 	v, problem := p.Eval(it)
 	if problem != nil {
@@ -89,8 +95,11 @@ func (p *Program) EvalBool(it value.Value) (bool, *model.Problem) {
 	return true, nil
 }
 
-// EvalPartial is like EvalBool for an input that lacks members whose values are unknown. assumed is the same
-// input with empty values for them. The assumption can make the result false, but never true.
+// EvalPartial is like EvalBool for an input in which some members are missing, because their values are unknown. assumed is the
+// same input with empty values for these members.
+//
+// If the condition fails on `it`, but is false for assumed, the result is false without a problem. So the assumption can make
+// the result false, but never true.
 func (p *Program) EvalPartial(it, assumed value.Value) (bool, *model.Problem) {
 	result, problem := p.EvalBool(it)
 	if problem != nil {
@@ -113,6 +122,7 @@ func (p *Program) EvalExact(it value.Value) (value.Value, *model.Problem) {
 	return p.Eval(it)
 }
 
+// survivesDouble reports whether every decimal in v stays the same when it is converted to a double and back.
 func survivesDouble(v value.Value) bool {
 	if v.Kind() == value.KindDecimal {
 		back, err := fromCEL(toCEL(v), 0)

@@ -8,12 +8,16 @@ import (
 	celast "cel.dev/cel-go/common/ast"
 )
 
+// This file handles paths such as it.assignment_group.name, which read a field of a referenced record. A connector returns a
+// path as a single field whose name has dots. WithPaths rewrites an expression so that it reads that field.
+
 // chain is an occurrence of it.A.B, with any number of further members.
 type chain struct {
 	path  string // "A.B"
 	start int    // offset of the first dot in the source, in runes
 }
 
+// chains returns the occurrences of it.A.B in the expression.
 func (p *Program) chains() (all []chain) {
 	isMember := func(e celast.NavigableExpr) bool { return e.Kind() == celast.SelectKind && !e.AsSelect().IsTestOnly() }
 	for _, a := range p.accesses() {
@@ -40,8 +44,8 @@ func (p *Program) Paths() (paths []string) {
 	return paths
 }
 
-// WithPaths returns a condition in which it.A.B stands for it["A.B"] if isField accepts that name. Without the
-// system's fields, such a path cannot be told from the member of a JSON value. p may be nil.
+// WithPaths returns a condition in which it.A.B stands for it["A.B"], for each path that isField accepts. This needs the
+// system's fields, because it.A.B could also be the member B of a JSON value. p may be nil.
 func (p *Program) WithPaths(isField func(path string) bool) *Program {
 	if p == nil {
 		return nil
@@ -58,7 +62,8 @@ func (p *Program) WithPaths(isField func(path string) bool) *Program {
 		return p
 	}
 	out, err := CompileCondition(string(source), p.key)
-	if err != nil { // it has become too long; p fails on such a path
+	// The rewritten source has become too long. p is kept, and fails when it evaluates such a path.
+	if err != nil {
 		return p
 	}
 	out.tables, out.tablesText = p.tables, p.tablesText

@@ -9,7 +9,8 @@ import (
 
 // access is one use of a variable.
 type access struct {
-	name string               // of the member, or "" if the expression may read any
+	// name is the member that is read, or "" if the expression may read any member.
+	name string
 	expr celast.NavigableExpr // such as it.NAME, it["NAME"] or has(it.NAME)
 }
 
@@ -24,6 +25,7 @@ func (p *Program) find(matches celast.ExprMatcher) []celast.NavigableExpr {
 
 func (p *Program) accesses() []access { return p.accessesOf("it") }
 
+// accessesOf returns every use of a variable in the expression.
 func (p *Program) accessesOf(variable string) (all []access) {
 	for _, it := range p.find(func(e celast.NavigableExpr) bool { return isVariable(e, variable) }) {
 		a := access{expr: it}

@@ -12,7 +12,8 @@ import (
 // share every record. A condition that is true is therefore evaluated again with comparisons that fail
 // on such operands.
 
-// strictOperators maps operators to the functions that replace them. An expression cannot spell those.
+// strictOperators maps operators to the functions that replace them in that second evaluation. An expression cannot spell the
+// names of these functions.
 var strictOperators = map[string]string{operators.Equals: "@strict_equals", operators.NotEquals: "@strict_differs", operators.In: "@strict_in"}
 
 func declareStrict(operator string, compare func(a, b ref.Val) ref.Val) cel.EnvOption {
@@ -24,6 +25,7 @@ func isNumber(v ref.Val) bool {
 	return v.Type() == types.IntType || v.Type() == types.UintType || v.Type() == types.DoubleType
 }
 
+// areComparable reports whether a and b have the same type, are both numbers, or include a null.
 func areComparable(a, b ref.Val) bool {
 	return a == types.NullValue || b == types.NullValue || a.Type().TypeName() == b.Type().TypeName() || isNumber(a) && isNumber(b)
 }
@@ -42,7 +44,8 @@ func strictDiffers(a, b ref.Val) ref.Val {
 	return types.Bool(types.Equal(a, b) != types.True)
 }
 
-// strictIn fails if a list has elements besides null, and none of them has the type of v.
+// strictIn is the operator `in`. It fails if the list has elements besides null, and none of these elements is comparable with
+// v.
 func strictIn(v, in ref.Val) ref.Val {
 	container, ok := in.(traits.Container)
 	if !ok {

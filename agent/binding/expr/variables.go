@@ -16,20 +16,23 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file handles the variables that an expression can have besides `it`, such as record.NAME. Compiler.With allows them for
+// an expression, and Program.With supplies their values.
+
 // The variables besides `it`. All expressions have Tables; see [Compiler.With] for the others.
 const (
 	Record   = "record"   // the fields of the record that the value comes from
 	Previous = "previous" // the value of each field before its last change
-	Linked   = "linked"   // the records that its references point to
-	Worklogs = "worklogs" // a list
-	Comments = "comments" // a list
+	Linked   = "linked"   // the records that this record refers to
+	Worklogs = "worklogs" // the list of the record's worklogs
+	Comments = "comments" // the list of the record's last comments
 	Tables   = "tables"   // the binding's lookup tables
 )
 
 // Variables has the values of variables by name.
 type Variables map[string]value.Value
 
-// places says where each variable is available.
+// places says where in a binding each variable is available, for messages.
 var places = [][2]string{
 	{Record, "read with direction: send, write without read, and on_change"},
 	{Previous, "on_change"},
@@ -44,8 +47,9 @@ func (c Compiler) With(variables ...string) Compiler {
 	return c
 }
 
-// bind gives p the tables that it names, and reports whether it uses only what is available. The caller of an
-// expression loads only the members that it names, so it must not compute their names.
+// bind gives p the lookup tables that it names. It reports whether p uses only the variables and tables that are available, and
+// adds findings if not. A member of record, previous or linked must be named literally, because the agent loads only the members
+// that an expression names.
 func (c Compiler) bind(n yamlfile.Node, p *Program) (ok bool) {
 	ok = true
 	fail := func(suggestion, format string, args ...any) {
@@ -82,7 +86,7 @@ func (p *Program) Definition() string {
 	return p.source + p.tablesText
 }
 
-// Uses reports whether the expression has a variable.
+// Uses reports whether the expression uses the given variable.
 func (p *Program) Uses(variable string) bool { return len(p.accessesOf(variable)) > 0 }
 
 // NamesIn is like Names for another variable. "" stands for a use without a name.
@@ -110,7 +114,7 @@ func memberOf(e celast.Expr) string {
 	return e.AsSelect().FieldName()
 }
 
-// isVariable reports whether e is one of the named variables, and not that of a loop.
+// isVariable reports whether e is one of the named variables. It is false for a loop's variable that has the same name.
 func isVariable(e celast.NavigableExpr, names ...string) bool {
 	if e.Kind() != celast.IdentKind || !slices.Contains(names, e.AsIdent()) {
 		return false
@@ -127,6 +131,7 @@ func isVariable(e celast.NavigableExpr, names ...string) bool {
 	}
 }
 
+// activation returns the values of all variables for one evaluation.
 func (p *Program) activation(it value.Value) map[string]any {
 	all := map[string]any{"it": toCEL(it)}
 	if p.tables != nil {
