@@ -12,22 +12,27 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file guesses which local field belongs to each field of a pact, such as Jira's summary to title. It starts at
+// matchFields. compare scores each possible pairing by name, type and options. The pairings are then accepted from the highest
+// score down. A match is certain only if its score is high and no competing pairing comes close.
+
 // Match is the best local field for one pact field.
 type Match struct {
 	Field crdt.Field `json:"field"`
 	Local string     `json:"local,omitempty"` // "" if there is no candidate
-	// Certain means that the generated rule is active. Otherwise it is commented out.
+	// Certain is true if the generated rule is active. An uncertain rule is commented out.
 	Certain      bool     `json:"certain"`
 	Reason       string   `json:"reason"`
 	Alternatives []string `json:"alternatives,omitempty"` // the next best local fields
-	// Required means that the field is required or is part of the natural key.
+	// Required is true if the pact's field is required or is part of the natural key.
 	Required bool `json:"required,omitempty"`
 
-	field  *pact.Field
-	local  *connectors.FieldSchema // nil for a collection
-	table  *table                  // nil if the rule has no table
-	byKind bool                    // only the types of the fields are alike
-	// isPlain means that the local field holds the pact's values as they are.
+	field *pact.Field
+	local *connectors.FieldSchema // nil for a collection
+	table *table                  // nil if the rule has no table
+	// byKind is true if the match rests only on the types of the two fields.
+	byKind bool
+	// isPlain is true if the local field holds the pact's values as they are, without a table.
 	isPlain bool
 	parts   []Match // the nested rules of items, or of an address in several local fields
 }
@@ -50,7 +55,8 @@ const (
 // candidate is a possible match of a pact field and a local field.
 type candidate struct {
 	Match
-	score           int
+	score int
+	// needsManualRule is true if the user would have to complete the rule, for example with a table or an expression.
 	needsManualRule bool
 }
 

@@ -10,6 +10,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file proposes a pact that copies whole objects of a CRM, such as Salesforce's accounts and contacts, usually to the
+// tables of a database. It starts at NewObjectsPact.
+
 // Object is one object of a CRM, such as Salesforce's Account, that is copied with all its fields.
 type Object struct {
 	System
@@ -50,7 +53,8 @@ type objectField struct {
 	omitted string
 }
 
-// fields returns the fields that a pact can have for o, in the order of its schema.
+// fields returns the fields that a pact can have for o, in the order of its schema. all lists the objects of the pact, which
+// references can point to.
 func (o *Object) fields(all []Object) (fields []objectField) {
 	taken := []crdt.Field{"id"} // for the key of the partner's table
 	for i := range o.Schema.Fields {
@@ -75,15 +79,17 @@ func (o *Object) fields(all []Object) (fields []objectField) {
 	return fields
 }
 
-// isRedundant reports whether other fields have the content of f: the parts of an address, or the id of a user or of a lookup's target.
+// isRedundant reports whether other fields already have the content of f. That applies to a compound field such as an address,
+// whose parts are fields too. It also applies to a user or a lookup whose id is in another field.
 func (o *Object) isRedundant(f *connectors.FieldSchema) bool {
 	_, hasID := o.Schema.Field(f.Name + "Id")
-	return f.Kind == connectors.FieldJSON || f.Kind == connectors.FieldPerson && (hasID || strings.HasSuffix(f.Name, "__r")) ||
-		f.Lookup != nil && len(f.Lookup.Aliases) > 0
+	isUserWithID := f.Kind == connectors.FieldPerson && (hasID || strings.HasSuffix(f.Name, "__r"))
+	hasAlias := f.Lookup != nil && len(f.Lookup.Aliases) > 0
+	return f.Kind == connectors.FieldJSON || isUserWithID || hasAlias
 }
 
-// usefulReadOnly lists the standard fields that are shared although the system computes them. The others are mostly
-// statistics, which change all the time.
+// usefulReadOnly lists the standard fields that are shared although the system computes them. The other computed fields are
+// mostly statistics, which change all the time.
 var usefulReadOnly = []string{
 	"Name", "CaseNumber", "CreatedDate", "ClosedDate", "IsClosed", "IsWon", "ExpectedRevenue",
 	"IsConverted", "ConvertedDate", "ConvertedAccountId", "ConvertedContactId", "ConvertedOpportunityId",
@@ -99,7 +105,9 @@ func (o *Object) definition(f *connectors.FieldSchema, all []Object) (definition
 		if definition = "type: text"; i >= 0 {
 			definition = "type: ref, to: " + quote(string(all[i].Record()))
 		}
-		sendOnly = sendOnly || i < 0 // a partner must not link a record to one that it cannot see
+		// If the target is not shared, the field is only sent. A partner must not point it at a record that the partner cannot
+		// see.
+		sendOnly = sendOnly || i < 0
 	case connectors.FieldRefs:
 		return "", "has several records, which a column cannot hold"
 	case connectors.FieldNumber:
@@ -110,7 +118,8 @@ func (o *Object) definition(f *connectors.FieldSchema, all []Object) (definition
 		definition = "type: " + string(f.Kind)
 	case connectors.FieldSet:
 		definition = "type: json"
-	default: // also options, so that an administrator can add one
+	// A field with options becomes a text too, so that an administrator can add an option without changing the pact.
+	default:
 		if definition = "type: text"; f.Kind == connectors.FieldRichText && f.MaxLength > longTextLength {
 			definition += ", exact: true"
 		}
@@ -128,7 +137,8 @@ func (o *Object) definition(f *connectors.FieldSchema, all []Object) (definition
 	return definition, omitted
 }
 
-// Omitted returns the local fields that the pact of NewObjectsPact lacks, except those whose content other fields have.
+// Omitted returns the local fields that the pact of NewObjectsPact lacks. It does not list a field whose content is also in
+// other fields.
 func (o *Object) Omitted(all []Object) (names []string) {
 	for _, f := range o.fields(all) {
 		if f.omitted != "" {
@@ -159,7 +169,8 @@ func NewObjectsPact(name crdt.Pact, objects []Object, partner crdt.Site) []byte 
 	return []byte(text)
 }
 
-// Locals returns System.Known for a pact that NewObjectsPact has generated from all.
+// Locals returns the local field for each pact field, given that NewObjectsPact has generated the pact from all. The result is
+// for System.Known.
 func (o *Object) Locals(all []Object) map[crdt.Field]string {
 	known := map[crdt.Field]string{}
 	for _, f := range o.fields(all) {

@@ -8,12 +8,17 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file proposes the table that pairs a pact's values with the options of a local field, such as done with Resolved. It
+// starts at matchOptions, which compares the words directly and through their synonyms.
+
 // row lists the local options that match one pact value.
 type row struct {
-	value    string
-	certain  []string // the first is written, all are read
-	possible []string // for the user to confirm
-	// fallback is an option of another row that can be written if this row has none.
+	value string
+	// certain lists the options that surely mean the value. The first option is written, and all are read.
+	certain []string
+	// possible lists the options that may mean the value, for the user to confirm.
+	possible []string
+	// fallback is an option of another row, which can be written if this row has no option of its own.
 	fallback string
 }
 
@@ -32,6 +37,7 @@ const (
 	distanceUnrelated = 9
 )
 
+// distance returns how far apart the meanings of a pact value and a local option are, from distanceEqual to distanceUnrelated.
 func distance(value, option string) int {
 	value, option = normalize(value), normalize(option)
 	if value == option && value != "" {
@@ -84,8 +90,8 @@ func matchOptions(values, localOptions []string) table {
 	return out
 }
 
-// assign adds option as certain to the row at the given distance, if there is exactly one. It
-// reports whether it did.
+// assign adds option as certain to the row whose distance from it is level, if there is exactly one such row. It reports whether
+// it has added the option.
 func (t *table) assign(option string, level int) bool {
 	at := -1
 	for i, r := range t.rows {

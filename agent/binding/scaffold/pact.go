@@ -14,6 +14,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file proposes a pact for tickets from the fields of one system. It starts at NewPact. The usual fields, such as title and
+// status, are enabled, and all other fields are commented out.
+
 const pactHeader = `# Proposed pact between %s and %s, with the fields that most partners need. Uncomment other
 # fields to share them. Both sites and the hub must use the same pact.
 apiVersion: entente/v1
@@ -60,10 +63,14 @@ func NewPact(name crdt.Pact, s *System, partner crdt.Site) []byte {
 // proposal is one field of a proposed pact.
 type proposal struct {
 	name, definition string
-	common           bool
-	rank             int
+	// common is true if the field is enabled. Otherwise it is commented out.
+	common bool
+	// rank is the field's index in commonFields, or the length of that list for any other field.
+	rank int
 }
 
+// proposedFields returns a pact field for each local field, with the common fields first. A standard field whose name is a
+// synonym of a common field gets the common name, so summary becomes title.
 func proposedFields(s *System) []proposal {
 	var out []proposal
 	for i := range s.Schema.Fields {
@@ -101,7 +108,8 @@ func typeOf(f *connectors.FieldSchema) string {
 				values = lists.Add(values, v)
 			}
 		}
-		if len(values) > 0 && len(values) <= maxListed && f.Lookup == nil { // names come and go
+		// The names of groups, versions and the like come and go, so a lookup becomes a text and not an enum.
+		if len(values) > 0 && len(values) <= maxListed && f.Lookup == nil {
 			return "type: enum, values: " + FormatList(values)
 		}
 	case connectors.FieldPerson:

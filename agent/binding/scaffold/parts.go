@@ -10,8 +10,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// matchParts completes the match of an items field with matches for the parts of an item. For an
-// address without a local counterpart, it looks for a local field for each part.
+// This file matches the parts of structured fields: the columns of an order's lines, or the street and city of an address.
+
+// matchParts completes the match of an items field with matches for the parts of an item. For an address without a local
+// counterpart, it looks for a separate local field for each part. bound has the local fields that other rules already use.
 func (m *Match) matchParts(schema connectors.Schema, bound map[string]bool) {
 	switch {
 	case m.field.Type == pact.TypeItems && m.local != nil && len(m.local.Items) > 0:
@@ -28,13 +30,14 @@ func (m *Match) matchParts(schema connectors.Schema, bound map[string]bool) {
 	}
 }
 
-// setParts sets the matches for the parts of an item. m stays certain only if those of the required parts are.
+// setParts sets the matches for the parts of an item. m stays certain only if all required parts are certain, and at least one
+// part is.
 func (m *Match) setParts(parts []Match) {
 	m.parts = parts
 	for i := range m.parts {
 		part := &m.parts[i]
 		if m.isPlain && part.field.Type == pact.TypeMoney && part.Local == string(part.Field) && part.local.Kind == connectors.FieldJSON {
-			part.Certain, part.isPlain, part.Reason = true, true, "it is the column of that name" // which holds the currency too
+			part.Certain, part.isPlain, part.Reason = true, true, "it is the column of that name" // the JSON has the currency too
 		}
 		if part.Required && !part.Certain {
 			m.Certain, m.Reason = false, m.Reason+", but its part for "+string(part.Field)+" is not certain"
@@ -43,7 +46,7 @@ func (m *Match) setParts(parts []Match) {
 	m.Certain = m.Certain && slices.ContainsFunc(m.parts, func(part Match) bool { return part.Certain })
 }
 
-// partsRule returns the lines of a rule with nested rules. keys are its other keys.
+// partsRule returns the lines of a rule with nested rules. keys has the lines for the rule's other keys, beginning with `field`.
 func (m *Match) partsRule(keys []string) []string {
 	name := "items:"
 	if m.field.Type == pact.TypeAddress {

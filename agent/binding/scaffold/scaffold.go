@@ -1,10 +1,8 @@
 // Package scaffold generates first versions of bindings and pacts from a system's schema.
 //
-// New matches the system's fields to a pact's by name, label, type and options. It writes the
-// certain matches as rules, and the others as comments with a reason and alternatives. NewPact
-// proposes a pact. The output of both is deterministic.
-//
-// Within agent, it may import binding, mapping, pactfile and tables.
+// New matches the system's fields to a pact's fields by name, label, type and options. It writes the certain matches as rules.
+// It writes the uncertain matches as comments, with a reason and alternatives. NewPact proposes a pact. The output of both
+// functions is deterministic.
 package scaffold
 
 import (
@@ -33,8 +31,8 @@ type System struct {
 	Scope        map[string]string
 	Schema       connectors.Schema
 	Capabilities connectors.Capabilities
-	// Known has the local fields of the pact fields that need no guess. "" leaves a field out of the binding.
-	// The key for a part of items that are the rows of a child table is FIELD.PART.
+	// Known has the local field for each pact field that needs no guess. The local field "" leaves the pact field out of the
+	// binding. If the items of a field are the rows of a child table, the key for one of their parts is FIELD.PART.
 	Known map[crdt.Field]string
 	// Deletes makes the binding apply the deletes of other sites.
 	Deletes bool
@@ -80,7 +78,8 @@ func New(s *System, p *pact.Pact) Binding {
 	}
 }
 
-// match matches the fields of p that are not collections. Between two tables, a similar name is never certain.
+// match returns a match for each field of p that is not a collection. It takes the fields in s.Known as they are, and guesses
+// the rest. If s.Known is set and the pact describes a field's column, a guess for that field is never certain.
 func (s *System) match(p *pact.Pact) (out []Match) {
 	rest, schema := *p, s.Schema
 	rest.Fields, schema.Fields = nil, slices.Clone(schema.Fields)
@@ -143,8 +142,8 @@ func matchCollections(p *pact.Pact, c connectors.Capabilities) []Match {
 	return out
 }
 
-// demoteInvalid marks the matches whose rules fail validation as uncertain, and adds the finding to
-// their reason. It reports whether there were any.
+// demoteInvalid validates the generated text. It marks each match whose rule fails as uncertain, and adds the finding to the
+// match's reason. It reports whether it has changed a match, in which case the text must be written again.
 func (b *Binding) demoteInvalid(s *System, p *pact.Pact) bool {
 	loaded, findings := binding.Load(s.BindingName()+".yaml", b.Text, p)
 	if loaded != nil {

@@ -9,6 +9,8 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file offers the matching of fields one field at a time, for a user who edits an existing binding.
+
 // Suggest returns the best match in s for each of fields that has a candidate with a similar name
 // or similar options.
 func Suggest(s *System, fields []pact.Field) []Match {
@@ -29,7 +31,7 @@ func Pair(f *pact.Field, local *connectors.FieldSchema) Match {
 	return m
 }
 
-// Rule returns the rule of m at a site as a value for yamlfile.Set. Its table is that of Table.
+// Rule returns the rule of m at a site, as a value for yamlfile.Set. The rule's map is the result of [Match.Table].
 func (m Match) Rule(site crdt.Site) string {
 	if m.parts == nil && m.local != nil && (m.table != nil || m.needsEmptyTable()) {
 		rule := "\nfield: " + quote(m.Local)

@@ -16,15 +16,23 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file proposes a pact for the tables of an SQL database. It starts at NewTablesPact. Each table becomes a record type, and
+// each column a field. The rows of a child table, such as order_lines, become the items of one field of the parent. The pact
+// also describes the tables, so that the other site can create them.
+//
+// In the methods of generator, parent is a child table's column that refers to its record, such as order_id. It is nil for any
+// other table.
+
 // TablesOptions changes what NewTablesPact shares.
 type TablesOptions struct {
-	// Renumber leaves out generated keys and deletes. Foreign keys become references, and a unique index becomes
-	// the natural key.
+	// Renumber lets each database generate its own ids. The pact then shares neither generated keys nor deletes. Foreign keys
+	// become references, and a unique index becomes the natural key.
 	Renumber bool
-	// Plain gives the fields ordinary types, for a partner that is no database, and describes no tables. It needs Renumber.
+	// Plain gives the fields ordinary types, for a partner that is not a database. The pact then describes no tables. Plain
+	// needs Renumber.
 	Plain bool
-	// Previous is the pact that the new one replaces, or nil. Columns keep its partner_ids, because their sequences
-	// may already have moved into the ranges that follow from it.
+	// Previous is the pact that the new pact replaces, or nil. Columns keep the partner_ids that they have in Previous, because
+	// the sequences may already have moved into the ranges that follow from these numbers.
 	Previous *pact.Pact
 }
 
@@ -37,8 +45,9 @@ members: [%[1]s, %[2]s]
 delete: {grant: [%[1]s, %[2]s]}   # the sites whose deletes are synced
 `
 
-// NewTablesPact proposes a pact with one record type for each of the tables of a database, and sets their Record.
-// By default it shares every column, and makes each table's key the primary key. It adds what it leaves out to notes.
+// NewTablesPact proposes a pact with one record type for each table in all, and sets each table's Record. By default it shares
+// every column, and makes each table's key the primary key. It adds a remark to notes about the columns and rows that it leaves
+// out.
 func NewTablesPact(name crdt.Pact, s *sqlschema.Schema, all []Table, site, partner crdt.Site, opts TablesOptions, notes *tables.Notes) []byte {
 	g := &generator{TablesOptions: opts, schema: s, tables: all, site: site, notes: notes, names: map[*sqlkit.Column]string{}}
 	nameRecords(all)
@@ -77,7 +86,8 @@ func indent(lines []string) []string {
 	return lines
 }
 
-// nameRecords gives each table a distinct record type. If two have the same singular, each gets its full name.
+// nameRecords gives each table a distinct record type, which is usually its name in the singular. If two tables have the same
+// singular, each gets its full name.
 func nameRecords(all []Table) {
 	count, taken := map[crdt.Type]int{}, map[string]bool{}
 	for i := range all {
@@ -96,7 +106,8 @@ func nameRecords(all []Table) {
 	}
 }
 
-// uniqueName takes name or, if that is empty or taken, one with a digest of the original.
+// uniqueName returns name and adds it to taken. If name is already taken, it gets a digest of original as a suffix. An empty
+// name is replaced by fallback with that suffix.
 func uniqueName(name, fallback, original string, taken map[string]bool) string {
 	if name == "" || taken[name] {
 		name = fmt.Sprintf("%.*s_%.6s", crdt.NameBytesMax-7, cmp.Or(name, fallback), sqlkit.Digest(original))
@@ -105,7 +116,7 @@ func uniqueName(name, fallback, original string, taken map[string]bool) string {
 	return name
 }
 
-// IsNamedAfter reports whether NewTablesPact could give a name to the table or column original by itself.
+// IsNamedAfter reports whether name is a name that NewTablesPact could have derived from the table or column original.
 func IsNamedAfter(name, original string) bool {
 	for _, base := range []string{FieldName(original), strings.TrimSuffix(FieldName(original), "_id"), string(singular(original))} {
 		for _, fallback := range []string{"table", "column"} {
@@ -117,6 +128,7 @@ func IsNamedAfter(name, original string) bool {
 	return false
 }
 
+// generator holds the state of NewTablesPact.
 type generator struct {
 	TablesOptions
 	schema *sqlschema.Schema
@@ -140,20 +152,27 @@ func (g *generator) table(name string) *Table {
 // isRef reports whether the column's field is a reference.
 func (g *generator) isRef(c *sqlkit.Column) bool { return g.Renumber && c.References != "" }
 
-// isLocal reports whether each database chooses the column's value. parent is the parent column of a child table, or else nil.
+// isLocal reports whether each database chooses the value of the column c by itself, so that c is not shared. The parent column
+// of a child table is never local.
 func (g *generator) isLocal(l *sqlkit.Layout, c, parent *sqlkit.Column) bool {
-	return c != parent && (c.ReadOnly && (g.Plain || parent != nil) || g.Renumber && c.HasDefault && len(l.Key) == 1 && l.Key[0] == c)
+	if c == parent {
+		return false
+	}
+	isComputedLocally := c.ReadOnly && (g.Plain || parent != nil)
+	isGeneratedKey := g.Renumber && c.HasDefault && len(l.Key) == 1 && l.Key[0] == c
+	return isComputedLocally || isGeneratedKey
 }
 
-// nameFields names the fields of the shared columns of t and of its child tables. parent is as for isLocal, and gets a
-// name too, which the table's constraints use.
+// nameFields names the fields for the shared columns of t and of its child tables. The parent column of a child table is not a
+// field, but gets a name too, because the table's constraints refer to it.
 func (g *generator) nameFields(t *Table, parent *sqlkit.Column) {
 	l, taken := t.Layout, map[string]bool{}
 	for _, child := range l.Children {
 		taken[child.Field] = true
 		g.nameFields(t.Child(g.schema, child), child.Parent)
 	}
-	for _, exact := range []bool{true, false} { // a column whose name is valid keeps it
+	// The columns whose names are already valid field names go first, so that they keep their names.
+	for _, exact := range []bool{true, false} {
 		for _, c := range l.Columns {
 			name := FieldName(c.Name)
 			if g.isRef(c) {
@@ -176,7 +195,7 @@ func typeIn(definition string) pact.FieldType {
 	return pact.FieldType(t)
 }
 
-// structure returns the keys of a record type, or of the items of one of its child tables.
+// structure returns the YAML lines that define the record type of t. For a child table, the lines define the items.
 func (g *generator) structure(t *Table, parent *sqlkit.Column) (lines []string) {
 	l := t.Layout
 	key, primary := g.key(l, parent)
@@ -207,7 +226,9 @@ func (g *generator) structure(t *Table, parent *sqlkit.Column) (lines []string) 
 			continue
 		}
 		definition := g.definition(c)
-		if parent == nil && (slices.Contains(key, c) || c.NotNull && (g.isRef(c) || !g.Plain && !c.HasDefault && !c.ReadOnly)) {
+		insertMustSet := !g.Plain && !c.HasDefault && !c.ReadOnly
+		needsValue := c.NotNull && (g.isRef(c) || insertMustSet)
+		if parent == nil && (slices.Contains(key, c) || needsValue) {
 			definition += ", required: true"
 		}
 		if c.ReadOnly && !slices.Contains(key, c) {
@@ -264,8 +285,11 @@ func columnsOf(l *sqlkit.Layout, names []string) (columns []*sqlkit.Column) {
 	return columns
 }
 
-// key returns the columns that identify a row at all sites, if any, and whether they are a primary key. If ids are
-// not kept, that is the first unique index whose values mean the same in another database, without parent.
+// key returns the columns that identify a row at all sites, if there are any, and whether they are a primary key. The parent
+// column of a child table is left out.
+//
+// These columns are usually the table's key. If the ids are renumbered, or the key is not shared, they are the first unique
+// index whose values mean the same in another database: shared texts or numbers that are neither NULL nor computed.
 func (g *generator) key(l *sqlkit.Layout, parent *sqlkit.Column) (columns []*sqlkit.Column, primary bool) {
 	if !g.Renumber && g.fieldsOf(l.Key) != nil {
 		return lists.Without(l.Key, func(c *sqlkit.Column) bool { return c == parent }), parent == nil
@@ -315,7 +339,7 @@ func (g *generator) describeTable(t *Table, key []*sqlkit.Column) *pact.Table {
 	return out
 }
 
-// describeChild describes a child table, and notes the rows and columns that its items lack.
+// describeChild describes a child table. It adds notes about the rows and columns that will not be synced.
 func (g *generator) describeChild(t *Table, parent *sqlkit.Column) *pact.Table {
 	out := g.describeTable(t, t.Layout.Key)
 	out.Parent, out.ParentColumn = crdt.Field(g.names[parent]), g.describeColumn(t, parent, 1+slices.Index(t.Layout.Columns, parent))
@@ -333,6 +357,7 @@ func (g *generator) describeChild(t *Table, parent *sqlkit.Column) *pact.Table {
 	return out
 }
 
+// describeColumn describes the column c of t for the pact. position is its place in the table, from 1.
 func (g *generator) describeColumn(t *Table, c *sqlkit.Column, position int) *pact.Column {
 	columnType, defined := c.ColumnType(), cmp.Or(t.Definition.Column(c.Name), &sqlschema.Column{})
 	out := &pact.Column{
@@ -354,7 +379,8 @@ func (g *generator) describeColumn(t *Table, c *sqlkit.Column, position int) *pa
 	return out
 }
 
-// previousPartnerIDs returns the partner_ids of a column in TablesOptions.Previous, or 0 if it is new or has another type.
+// previousPartnerIDs returns the partner_ids of a column in TablesOptions.Previous. It returns 0 if the column is new or has
+// another type.
 func (g *generator) previousPartnerIDs(t *Table, c *pact.Column) int64 {
 	if g.Previous == nil {
 		return 0

@@ -13,6 +13,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file writes the YAML text of a generated binding from its matches. It starts at Binding.write.
+
 // UnsureMarker marks every generated comment that the user must review.
 const UnsureMarker = "UNSURE"
 
@@ -101,6 +103,7 @@ func formatScope(scope map[string]string) string {
 	return "{" + strings.Join(pairs, ", ") + "}"
 }
 
+// write appends the rule of m to b. An uncertain rule is commented out, below a comment with the reason.
 func (m *Match) write(b *strings.Builder, site crdt.Site) {
 	prefix := "  "
 	if !m.Certain {

@@ -21,9 +21,11 @@ system: {name: %s, connection: %s, connector: %s, scope: %s}
 write_only: true
 `
 
-// NewWriteOnly generates the binding of a system that cannot be read, and so has no fields of its own. It gets the fields of
-// the view p under their own names. If isChat is set, people will read each record as a message. References then show the
-// names of their targets, choices are in words, and the fields that mean nothing to a reader are left out.
+// NewWriteOnly generates the binding of a system that cannot be read, such as Slack or a webhook. Such a system has no fields of
+// its own, so it gets the fields of the view p under their own names.
+//
+// isChat is true if people will read each record as a message. References then show the names of their targets, choices are
+// written in words, and the fields that mean nothing to a reader are left out.
 func NewWriteOnly(s *System, p *pact.Pact, isChat bool) Binding {
 	text := fmt.Sprintf(writeOnlyHeader, quote(s.BindingName()), p.Name, p.Version, quote(s.Name), quote(s.Connection), quote(s.Connector), formatScope(s.Scope))
 	if len(p.Whole().Related) > 0 {
@@ -76,13 +78,14 @@ var notForReaders = map[crdt.Type][]string{
 func chatRule(p *pact.Pact, f *pact.Field, keys []string) (_ []string, ok bool) {
 	name := string(f.Name)
 	isID := func(f pact.Field) bool { return strings.HasSuffix(string(f.Name), "_id") && f.Type == pact.TypeText }
-	// The ids of a CRM, which are those of the record and of its lookups, mean nothing to a reader. A table's tax_id may.
+	// A record from a CRM has its own id and the ids of its lookups, which mean nothing to a reader. A table's column such as
+	// tax_id may be meaningful, so it stays.
 	isOfCRM := slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return isID(f) && len(f.Writers) > 0 })
 	if isID(*f) && isOfCRM || f.Type == pact.TypeRefSet || slices.Contains(notForReaders[p.Record], name) {
 		return nil, false
 	}
 	if reference, isName := strings.CutSuffix(name, "_name"); isName && isReference(p, reference) {
-		return nil, false // the rule of the reference shows it
+		return nil, false // the rule of the reference shows this name
 	}
 	switch f.Type {
 	case pact.TypeRichText:
