@@ -36,37 +36,59 @@ type Finding = yamlfile.Finding
 // Binding is a compiled binding file. It is immutable and safe for concurrent use.
 type Binding struct {
 	Header
-	pact              *pact.Pact // the view for the binding's record type
-	match             *expr.Program
-	accept            *expr.Program
-	routeRules        []routeRule // the routes that have a condition
-	onChange          []ChangeNote
-	onDelete          model.DeletePolicy
-	onCreate          map[string]value.Value
-	brakes            map[string]int
-	fields            map[crdt.Field]*mapping.Rule
-	names             []crdt.Field              // sorted keys of fields
-	dependsOn         map[crdt.Field]crdt.Field // see DependsOn
-	ruleDigests       string                    // see RuleDigests
-	collections       []mapping.CollectionRule  // in file order
-	modelCollections  []model.CollectionRule    // the same rules, as the interface that the core uses
-	tests             []testCase
-	selection         connectors.Selection
-	writeOnly         bool
-	readOnly          bool
-	muted             bool // see CheckAudience
-	notes             Notes
-	usesNumberOrURL   bool                    // a rule reads the record's number or URL
-	readEntries       []connectors.Collection // by expressions
-	commentMark       string
-	readFields        map[crdt.Field]bool // the shared fields that expressions read
-	matchesRestricted bool                // match reads the pseudo-field $restricted
+	// pact is the view of the pact that has only the binding's record type.
+	pact *pact.Pact
+	// match selects the local records to share. If it is nil, all records are shared.
+	match *expr.Program
+	// accept selects the shared records to create in the system. If it is nil, all records are accepted.
+	accept *expr.Program
+	// routeRules has the routes that have a condition. A route sends some new records to another project or queue.
+	routeRules []routeRule
+	onChange   []ChangeNote
+	onDelete   model.DeletePolicy
+	onCreate   map[string]value.Value
+	brakes     map[string]int
+	fields     map[crdt.Field]*mapping.Rule
+	// names has the sorted keys of fields.
+	names []crdt.Field
+	// dependsOn maps a field such as the resolution to the status whose rule also writes a constant to it.
+	dependsOn map[crdt.Field]crdt.Field
+	// ruleDigests has a short hash of each field's rule, in the order of names.
+	ruleDigests string
+	// collections has the rules for comments, worklogs and attachments, in file order.
+	collections []mapping.CollectionRule
+	// modelCollections has the same rules as collections, as the interface that the core uses.
+	modelCollections []model.CollectionRule
+	tests            []testCase
+	// selection lists the local fields and collections that the connector must read.
+	selection connectors.Selection
+	writeOnly bool
+	readOnly  bool
+	// muted is true if the binding only sends because the system is public, and the file does not allow writing to a public
+	// system.
+	muted bool
+	notes Notes
+	// usesNumberOrURL is true if a rule reads the record's number or URL.
+	usesNumberOrURL bool
+	// readEntries lists the collections whose entries an expression reads.
+	readEntries []connectors.Collection
+	// commentMark is the word, such as "#share", that makes an internal note count as an ordinary comment, or "".
+	commentMark string
+	// readFields has the shared fields that expressions read.
+	readFields map[crdt.Field]bool
+	// matchesRestricted is true if match reads the pseudo-field $restricted.
+	matchesRestricted bool
 	warnings          []Finding
-	view              filterView
-	createMissing     []string                   // local fields
-	negatedTests      []expr.Test                // of match
-	exclusions        []exclusion                // nil before ForSystem
-	renames           map[string]mapping.Renames // by local field; nil before ForSystem
+	// view removes the markup from local values before match sees them.
+	view filterView
+	// createMissing lists the local fields for which the connector creates a missing group, version or the like.
+	createMissing []string
+	// negatedTests has the comparisons by which match excludes values, such as it.group != "HR".
+	negatedTests []expr.Test
+	// exclusions has the negated tests of match that a renamed group or the like would defeat. It is nil before ForSystem.
+	exclusions []exclusion
+	// renames has the values that an administrator has renamed, by local field. It is nil before ForSystem.
+	renames map[string]mapping.Renames
 }
 
 var (
@@ -85,9 +107,9 @@ var (
 	_ model.LongTextRule    = mapping.CollectionRule{}
 )
 
-// OnInitialSync returns the initial sync policy for an agent at site: "newest" (the default),
-// "local", "pact" or "hold". "prefer SITE" means "local" at that site and "pact" at all others. For a
-// primary key the default is "".
+// OnInitialSync returns the initial sync policy for an agent at site: "newest" (the default), "local", "pact" or "hold". The
+// setting "prefer SITE" gives "local" at that site, and "pact" at all other sites. If the record type is identified by a primary
+// key, the default is "" instead of "newest".
 func (b *Binding) OnInitialSync(site crdt.Site) string {
 	if b.keys.OnInitialSync == "" && b.pact.PrimaryKey {
 		return ""
@@ -161,7 +183,8 @@ func addCollection(b *Binding, r mapping.CollectionRule) {
 	b.collections, b.modelCollections = append(b.collections, r), append(b.modelCollections, r)
 }
 
-// withRules returns a copy of b with each rule replaced by the result of field or collection.
+// withRules returns a copy of b in which each field's rule has passed through the function field, and each collection's rule
+// through the function collection.
 func withRules(b *Binding, field func(*mapping.Rule) *mapping.Rule, collection func(mapping.CollectionRule) mapping.CollectionRule) *Binding {
 	out := *b
 	out.fields, out.collections, out.modelCollections = maps.Clone(b.fields), nil, nil
@@ -180,7 +203,7 @@ func (b *Binding) OnAutomation() model.AutomationPolicy { return b.keys.OnAutoma
 // KeepsOutOfScope reports whether records keep syncing after they stop satisfying the match.
 func KeepsOutOfScope(b *Binding) bool { return b.keys.OnOutOfScope == outOfScopeKeep }
 
-// SharesChildren reports whether a record is shared while its parent is.
+// SharesChildren reports whether a ticket is shared for as long as its parent is shared, like the stories of a shared epic.
 func SharesChildren(b *Binding) bool { return b.keys.ShareChildren }
 
 // CanShareChildren reports whether b sends the parent of a ticket, which the key share_children needs.
@@ -209,10 +232,11 @@ func (b *Binding) LinkOnly() bool { return b.linkOnly || b.readOnly }
 // WriteOnly reports whether the binding is for a system that cannot be read.
 func (b *Binding) WriteOnly() bool { return b.writeOnly }
 
-// Checks has the checks, tests and trials that help the author of a binding. Syncing uses none of them.
+// Checks has the checks, tests and trials that help the author of a binding.
 type Checks struct {
 	*Binding
-	// Inputs has the shared values with which Try evaluates a derived field, including its own, if the record is shared.
+	// Inputs is set to try a record that is already shared. For each derived field, whose local value a write expression
+	// computes, it has the shared values that Try gives the expression. These include the value of the field itself.
 	Inputs map[crdt.Field]model.Inputs
 }
 

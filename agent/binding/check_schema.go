@@ -15,6 +15,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file checks a binding against the system that it is for. Load can check a binding only against its pact. CheckSchema also
+// knows the system's fields, so it finds mistakes such as a misspelled field or a status that does not exist. CheckWrites finds
+// the rules that need an ability which the system lacks.
+
 // CheckSchema compares the binding with a system's discovered schema. It reports unknown and
 // read-only local fields, incompatible types, unknown options, type errors in expressions, and
 // required fields that a create would not set. A written field that is not on the system's screens is
@@ -89,13 +93,17 @@ func KeepsConcurrentEdits(c connectors.Capabilities, local string) bool {
 	return c.Conditional || slices.Contains(c.Deltas, local)
 }
 
+// schemaCheck collects the findings of CheckSchema.
 type schemaCheck struct {
-	b        *Binding
-	fields   map[string]connectors.FieldSchema
-	names    []string
-	written  map[string]bool // local fields that a create sets
+	b *Binding
+	// fields has the system's fields by name, and names has their sorted names.
+	fields map[string]connectors.FieldSchema
+	names  []string
+	// written is true for each local field that a create sets.
+	written  map[string]bool
 	findings []Finding
-	inField  bool // fields are the parts of a local field
+	// inField is true if fields has the parts of one local field, such as the columns of an order's lines.
+	inField bool
 }
 
 func newSchemaCheck(b *Binding, fields []connectors.FieldSchema) *schemaCheck {
@@ -115,6 +123,8 @@ func (c *schemaCheck) fail(code, path, suggestion, format string, args ...any) {
 	c.findings = append(c.findings, c.b.doc.Finding(code, path, suggestion, format, args...))
 }
 
+// lookUp returns the local field with the given name. If the system has no such field, it adds a finding at path and returns
+// false.
 func (c *schemaCheck) lookUp(path, name string) (connectors.FieldSchema, bool) {
 	f, ok := c.fields[name]
 	if !ok {
@@ -123,6 +133,8 @@ func (c *schemaCheck) lookUp(path, name string) (connectors.FieldSchema, bool) {
 	return f, ok
 }
 
+// checkRule checks that the local fields of r exist, that their types fit, and that they are writable if r writes them. It also
+// checks the local values in the rule's table and constants.
 func (c *schemaCheck) checkRule(r *mapping.Rule) {
 	if r.Parts != nil && !r.Nested {
 		for _, part := range r.Parts {
@@ -212,7 +224,8 @@ func fits(r *mapping.Rule, k connectors.FieldKind) bool {
 	switch {
 	case r.Currency != "", r.IsPart && (t == pact.TypeDecimal || t == pact.TypeNumber):
 		return k == connectors.FieldNumber || k == connectors.FieldText
-	case k == connectors.FieldRef && t == pact.TypeText: // the local key, which a partner must not choose
+	// The text is the local key of another record, and a partner must not choose that key.
+	case k == connectors.FieldRef && t == pact.TypeText:
 		return r.Direction == mapping.Send
 	case k == connectors.FieldJSON && (r.IsPart || t == pact.TypeTextList || len(partsOf(r.Field)) > 0):
 		return true
@@ -220,11 +233,16 @@ func fits(r *mapping.Rule, k connectors.FieldKind) bool {
 	return Compatible(t, k) || convertible(t, k)
 }
 
-// FitsExact reports whether f is an exact field that converts to a local field whatever its type is: to
-// any SQL column, or to a text.
+// FitsExact reports whether f is an exact field, which carries the values of an SQL column, and can be bound to local although
+// their types may differ. An exact field fits any text, and any SQL column except a reference. An exact list of texts also fits
+// a set.
 func FitsExact(f *pact.Field, local *connectors.FieldSchema) bool {
-	return f.Exact && (local.Column != nil && local.Kind != connectors.FieldRef || local.Kind == connectors.FieldText ||
-		f.Type == pact.TypeTextList && local.Kind == connectors.FieldSet)
+	if !f.Exact {
+		return false
+	}
+	isPlainColumn := local.Column != nil && local.Kind != connectors.FieldRef
+	isListInSet := f.Type == pact.TypeTextList && local.Kind == connectors.FieldSet
+	return isPlainColumn || local.Kind == connectors.FieldText || isListInSet
 }
 
 // conversionHint suggests how to bind a local field that does not fit r.
@@ -258,8 +276,8 @@ func (c *schemaCheck) checkReadWrite(r *mapping.Rule, f connectors.FieldSchema) 
 	}
 }
 
-// checkExpression checks an expression whose members it.NAME are local fields against their types.
-// p may be nil.
+// checkExpression checks an expression that reads local fields as it.NAME. Each field must exist, and must be used according to
+// its type. p may be nil.
 func (c *schemaCheck) checkExpression(path, key string, p *expr.Program) {
 	if p == nil {
 		return
@@ -292,9 +310,12 @@ func (c *schemaCheck) checkFixedValues(path string, values map[string]value.Valu
 	}
 }
 
-// checkTableOptions checks column i of a table against the options of a local enum.
+// checkTableOptions compares a rule's table with the options of f, the rule's i-th local field. Each local value in the table
+// must be an option. Each option must have a row, unless the rule sets `unmapped` or only receives.
 func (c *schemaCheck) checkTableOptions(r *mapping.Rule, i int, f connectors.FieldSchema) {
-	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 || r.ByCategory && c.b.System() != c.b.ownSystem { // a route's project has its own
+	// A route leads to another project, which has statuses of its own. A rule that maps by category need not list them.
+	isRouteByCategory := r.ByCategory && c.b.System() != c.b.ownSystem
+	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 || isRouteByCategory {
 		return
 	}
 	for _, row := range r.Table.Rows {
@@ -319,20 +340,25 @@ func (c *schemaCheck) checkTableOptions(r *mapping.Rule, i int, f connectors.Fie
 	}
 }
 
+// checkOption reports whether v is acceptable for the local field f, and adds a finding if it is not. Only an enum with known
+// options can reject a value.
 func (c *schemaCheck) checkOption(path string, f connectors.FieldSchema, v value.Value) (ok bool) {
 	text := mapping.LabelText(v)
-	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 || v.IsNull() || slices.Contains(optionsOf(&f), text) || slices.Contains(c.b.createMissing, f.Name) {
+	acceptsAny := f.Kind != connectors.FieldEnum || len(f.Values) == 0 || slices.Contains(c.b.createMissing, f.Name)
+	if acceptsAny || v.IsNull() || slices.Contains(optionsOf(&f), text) {
 		return true
 	}
 	c.fail("binding.local_field", path, yamlfile.DidYouMean(text, f.Values), "%q has no value %q", f.Name, text)
 	return false
 }
 
-// convertible reports whether a local kind can be bound to a type that it only resembles. Package
-// scaffold proposes only Compatible fields, not these.
+// convertible reports whether a local field of kind k can be bound to a type t that it only resembles, such as a time to a date.
+// A user may write such a rule, but package scaffold proposes only Compatible fields.
 func convertible(t pact.FieldType, k connectors.FieldKind) bool {
-	return t == pact.TypeDate && k == connectors.FieldTime ||
-		t == pact.TypePerson && k == connectors.FieldText || (t == pact.TypeText || t == pact.TypeEmail) && k == connectors.FieldPerson
+	dateAsTime := t == pact.TypeDate && k == connectors.FieldTime
+	personAsText := t == pact.TypePerson && k == connectors.FieldText
+	textAsPerson := (t == pact.TypeText || t == pact.TypeEmail) && k == connectors.FieldPerson
+	return dateAsTime || personAsText || textAsPerson
 }
 
 // Compatible reports whether a local field of kind k converts to type t without a table or
@@ -386,6 +412,7 @@ func (c *schemaCheck) checkWorkflow(r *mapping.Rule, f connectors.FieldSchema) {
 	}
 }
 
+// checkLinkField checks that the field which shows the links to the partners' copies is a writable text field.
 func (c *schemaCheck) checkLinkField() {
 	name := c.b.notes.LinkField
 	if name == "" {

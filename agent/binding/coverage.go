@@ -9,6 +9,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file helps the author of a binding to test it. Coverage finds the table rows that no test case uses, and RoundTrips
+// generates tests of its own.
+
 // TableRow identifies a row of a mapping table.
 type TableRow struct {
 	Field string `json:"field"`
@@ -74,6 +77,7 @@ func (b Checks) RoundTrips() []TestResult {
 	return out
 }
 
+// roundTripTest is the generated test for one rule.
 type roundTripTest struct {
 	b             *Binding
 	r             *mapping.Rule
@@ -94,7 +98,7 @@ func (t *roundTripTest) checkRow(row mapping.Row) {
 	}
 	for _, tuple := range row.Tuples {
 		if row.Kind == mapping.RowList && t.r.Table.IsPaired(tuple) {
-			continue // the row of the pair has its own check
+			continue // this local value is also in a {send: ...} or {set: ...} row, which is checked separately
 		}
 		local := map[string]value.Value{}
 		for i, name := range t.r.Locals {

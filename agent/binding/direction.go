@@ -10,13 +10,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// The direction of a side follows from its rules, and covers the changes that have no rule: deletes, notes, links
-// and commands. The agent learns about all of them only through the methods in this file.
+// This file decides whether a binding as a whole sends, receives or does both. That follows from the directions of its rules.
+// The result also governs the changes that have no rule: deletes, notes, links and commands. For example, if no rule receives,
+// the agent does not delete a ticket in the system either. The agent gets the settings for these changes only through the
+// methods in this file.
 
 // CodePublic is the code of the finding for a binding that would write to a public place without the key public.
 const CodePublic = "binding.public"
 
-// SendsOnly reports whether the agent must not change anything in the system, except for notes.link_back.
+// SendsOnly reports whether the agent must not change anything in the system. The only exception is the key notes.link_back,
+// which still shows the links to the partners' copies.
 func (b *Binding) SendsOnly() bool {
 	return b.muted || len(b.onChange) == 0 && !slices.ContainsFunc(b.names, b.Receives) && !slices.ContainsFunc(b.collections, mapping.CollectionRule.Receives)
 }
@@ -71,7 +74,7 @@ func (b *Binding) Notes() Notes {
 	return Notes{}
 }
 
-// linksBack reports whether b makes the only exception to SendsOnly.
+// linksBack reports whether b may show the links to the partners' copies even if it only sends.
 func linksBack(b *Binding) bool {
 	return b.notes.LinkBack && !b.muted && !b.readOnly
 }
@@ -79,8 +82,9 @@ func linksBack(b *Binding) bool {
 // OnChange returns the key on_change of b. The caller must not modify it.
 func OnChange(b *Binding) []ChangeNote { return b.onChange }
 
-// CheckAudience returns a finding if b would write to a system that everybody can read, and lacks the key public.
-// [Binding.ForSystem] then makes it send only, because a project can become public at any time.
+// CheckAudience returns a finding if b would write to a system that everybody can read, and lacks the key `public`.
+// [Binding.ForSystem] makes such a binding send only. The finding alone would not be enough, because a project can become public
+// at any time.
 func (b Checks) CheckAudience(schema connectors.Schema) []Finding {
 	if !schema.Public || b.keys.Public || b.SendsOnly() && !linksBack(b.Binding) {
 		return nil
@@ -102,11 +106,11 @@ func mute(b *Binding) *Binding {
 	return &out
 }
 
-// description is the field of a ticket that may begin with an intro.
+// description is the field of a ticket that may begin with an intro: a line that names the requester and the original of a copy.
 const description crdt.Field = "description"
 
-// IntroField returns model.System.IntroField for a system with the given audience. A public copy gets no intro, because that
-// would publish the requester's name and the address of the original.
+// IntroField returns the field in which a new copy gets an intro, or "" for no intro. A copy in a public system gets no intro,
+// because that would publish the requester's name and the address of the original.
 func IntroField(b *Binding, audience connectors.Audience) crdt.Field {
 	if r := b.fields[description]; !b.keys.Intro || audience == connectors.AudiencePublic || r == nil || !mapping.TakesIntro(r) {
 		return ""
@@ -114,7 +118,7 @@ func IntroField(b *Binding, audience connectors.Audience) crdt.Field {
 	return description
 }
 
-// Intro implements model.IntroBinding.
+// Intro returns the intro in a record's description, or "". It implements model.IntroBinding.
 func (b *Binding) Intro(local map[string]value.Value) string {
 	r := b.fields[description]
 	if r == nil {
@@ -123,8 +127,10 @@ func (b *Binding) Intro(local map[string]value.Value) string {
 	return mapping.IntroOf(r, local[r.Locals[0]])
 }
 
-// TakesNotes reports whether the agent may write notes in a system: only staff can read them, or the binding allows public ones.
+// TakesNotes reports whether the agent may write notes in a system. The system must be able to add comments. In addition, either
+// only staff can read the notes, or the binding allows public notes.
 func TakesNotes(caps connectors.Capabilities, settings Notes) bool {
 	c := caps.Collections[connectors.Comments]
-	return c.Add && (c.Internal || c.StaffOnly || caps.Audience == connectors.AudienceStaff || settings.Public)
+	onlyStaffReads := c.Internal || c.StaffOnly || caps.Audience == connectors.AudienceStaff
+	return c.Add && (onlyStaffReads || settings.Public)
 }

@@ -14,9 +14,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file loads the keys `read` and `write` of a rule, which convert a value by CEL expressions. A rule that syncs in both
+// directions needs both keys. A rule that only receives may have just `write`, and its field is then called derived. The
+// expression of a one-way rule may also read other fields, and the loader records which fields these are.
+
 var _ model.Deriver = (*Binding)(nil)
 
-// Derived returns the needs of each derived field that b writes.
+// Derived returns the derived fields that b writes, each with the other shared fields that its expression reads.
 func Derived(b *Binding) map[crdt.Field]model.Needs {
 	all := map[crdt.Field]model.Needs{}
 	for name, r := range b.fields {
@@ -27,7 +31,8 @@ func Derived(b *Binding) map[crdt.Field]model.Needs {
 	return all
 }
 
-// Derive implements model.Deriver. For any other field it is Put.
+// Derive returns the local values to write for the derived field f. For any other field, it is the same as Put. It implements
+// model.Deriver.
 func (b *Binding) Derive(f crdt.Field, v value.Value, in model.Inputs, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if r := b.fields[f]; r != nil && mapping.IsDerived(r) {
 		return mapping.Derive(r, v, in, local)
@@ -39,11 +44,13 @@ func isDerived(in *fieldFile) bool {
 	return in.Direction == mapping.Receive && !present(in.Read) && present(in.Write)
 }
 
-// expressions loads the keys read and write. A rule with both sees only its own value, because one must reverse the other.
+// expressions loads the keys `read` and `write`. If a rule has both, they see only the field's own value, because each
+// expression must reverse the other.
 func (l *loader) expressions(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	const code = "binding.expression"
 	field, _ := l.pact.Field(r.Field.Name)
-	isWhole := field == r.Field // not a part
+	// isWhole is false for the rule of a part, such as the city of an address.
+	isWhole := field == r.Field
 	switch hasRead, hasWrite := present(in.Read), present(in.Write); {
 	case hasRead && hasWrite:
 		r.Read, r.Write = l.compiler.Read(in.Read, r.Field.Type), l.compiler.Write(in.Write, r.Field.Type)
@@ -56,13 +63,20 @@ func (l *loader) expressions(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 		}
 	case r.Direction != mapping.Receive:
 		n.Fail(code, "add read, or set direction: receive", "write requires read, unless the field is only received")
-	case !isWhole || !isTestable(field) && !refersToOtherType(l.pact, field) || field.IsForeignKey() || field.Type == pact.TypePerson || field.Type == pact.TypeConsent ||
-		slices.Contains(l.pact.Key, field.Name) || slices.Contains(l.b.keys.LinkBy, field.Name):
+	case !isWhole || needsRead(l, field):
 		n.Fail(code, "add read", "write requires read for a part, a person, a consent, a reference within one record type, and a field that identifies a record")
 	default:
 		r.Write = l.compiler.With(expr.Record, expr.Linked).Value(in.Write, "write", in.Write.AsText())
 		addNeeds(l, in.Write, r.Write, &r.Needs)
 	}
+}
+
+// needsRead reports whether f cannot be a derived field, so that a write expression for it needs a read expression too.
+func needsRead(l *loader, f *pact.Field) bool {
+	isComputable := isTestable(f) || refersToOtherType(l.pact, f)
+	isPersonal := f.Type == pact.TypePerson || f.Type == pact.TypeConsent
+	identifiesRecord := slices.Contains(l.pact.Key, f.Name) || slices.Contains(l.b.keys.LinkBy, f.Name)
+	return !isComputable || f.IsForeignKey() || isPersonal || identifiesRecord
 }
 
 // refersToOtherType reports whether f is a reference to one record of another type, such as a contact's company. A system
@@ -71,7 +85,8 @@ func refersToOtherType(p *pact.Pact, f *pact.Field) bool {
 	return f.Type == pact.TypeRef && p.Target(f) != p.Record
 }
 
-// addInputs adds the local fields that r.Read names to those of r.
+// addInputs records in r.Inputs the local fields and collections that r.Read names. It also appends them to r.Locals, so that
+// their edits are captured.
 func addInputs(l *loader, r *mapping.Rule) {
 	if r.Read == nil {
 		return
@@ -89,7 +104,8 @@ func addInputs(l *loader, r *mapping.Rule) {
 	}
 }
 
-// addNeeds adds to needs what p, the expression at n, reads of the shared record. p may be nil.
+// addNeeds adds to needs the shared fields that the expression p reads as record.NAME or linked.NAME. n is the expression's
+// node, for findings. p may be nil.
 func addNeeds(l *loader, n yamlfile.Node, p *expr.Program, needs *model.Needs) {
 	if p == nil {
 		return
@@ -118,7 +134,8 @@ func addNeeds(l *loader, n yamlfile.Node, p *expr.Program, needs *model.Needs) {
 	}
 }
 
-// entriesOf returns the variable for a collection. Internal entries are left out, unless the binding sends them.
+// entriesOf returns the entries of one of rec's collections, as expressions see them. Internal entries are left out, unless the
+// binding sends them.
 func entriesOf(b *Binding, rec *connectors.Record, c connectors.Collection) value.Value {
 	rule := mapping.CollectionRule{Local: c}
 	for _, r := range b.collections {

@@ -9,6 +9,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file declares the keys of a binding file, and the words that are allowed as their values. The tag `doc` of each key is
+// its text in the reference. The tag `as` names the key's shape in the JSON Schema; see SchemaOptions.shapes.
+
+// file is the top level of a binding file.
 type file struct {
 	Metadata struct {
 		Name string `yaml:"name,required" doc:"name of the binding, used in tests, traces and plans"`
@@ -58,6 +62,7 @@ type file struct {
 	WriteOnly       bool `yaml:"write_only" doc:"the system cannot be read, as with Slack or a webhook; every field then has direction: receive"`
 }
 
+// systemFile is the value of the key `system`.
 type systemFile struct {
 	Name       string        `yaml:"name" doc:"name of this synced system in commands, status and metrics: lower-case letters, digits and inner hyphens; unique within the agent and never changed; default: the connection's name"`
 	Connection string        `yaml:"connection" doc:"name of the connection in the agent's file; default: name, or else the connector's name"`
@@ -66,12 +71,14 @@ type systemFile struct {
 	Scope      yamlfile.Node `yaml:"scope" as:"scope" doc:"part of the system to sync, such as a project; the keys depend on the connector"`
 }
 
+// routeFile is an element of the key `routes`.
 type routeFile struct {
 	When  yamlfile.Node `yaml:"when" as:"expression" doc:"selects the shared records that this route gets, as accept does; default: none, so that the scope only shares its own records"`
 	Scope yamlfile.Node `yaml:"scope" as:"scope" doc:"keys that replace those of system.scope, such as another project. The scope is a system of its own in the status, such as jira--sup; default: system.scope"`
 	Set   yamlfile.Node `yaml:"set" as:"locals" doc:"local fields to set on the records that this route creates, such as a type or a group"`
 }
 
+// onChangeFile is an element of the key on_change.
 type onChangeFile struct {
 	Field   string        `yaml:"field,required" doc:"field of the pact; the binding need not map it"`
 	To      yamlfile.Node `yaml:"to" as:"values" doc:"values of the pact that get the note; default: all"`
@@ -81,6 +88,7 @@ type onChangeFile struct {
 	AtStart bool          `yaml:"at_start" doc:"also add the note to a new copy whose record has the value already; default false"`
 }
 
+// fieldFile is the rule for one field or collection, under the key `fields`.
 type fieldFile struct {
 	Field     string            `yaml:"field" as:"local" doc:"local field; $number and $url are the record's ticket number and web address"`
 	Fields    []string          `yaml:"fields" as:"local" doc:"several local fields that together form one pact field; needs map, or read and write"`
@@ -193,7 +201,7 @@ const (
 	unmappedHold  = "hold"
 	unmappedKeep  = "keep"
 	unmappedClear = "clear"
-	// unmappedCategory is unmappedHold for a value without a category.
+	// unmappedCategory reads a status like the other statuses of its category. A status without a category is held.
 	unmappedCategory = "category"
 )
 

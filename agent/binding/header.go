@@ -28,18 +28,25 @@ type Header struct {
 	revision uint32
 	pactName crdt.Pact
 	// minVersion is the version of the pact that the binding was written for, or 0.
-	minVersion  uint32
-	system      systemFile
-	scope       map[string]string
-	linkOnly    bool // create is false
-	keyOnly     bool
-	role        model.Role
-	direction   mapping.Direction // of the rules that have none, or ""
+	minVersion uint32
+	system     systemFile
+	scope      map[string]string
+	// linkOnly is true if the file has `create: false`.
+	linkOnly bool
+	// keyOnly is true if linkOnly is true and the binding maps a single field.
+	keyOnly bool
+	role    model.Role
+	// direction is the direction of the rules that do not set their own direction, or "".
+	direction mapping.Direction
+	// matchSource is the text of the match expression, or "".
 	matchSource string
-	ownSystem   string // the name under the key system, which differs from system.Name for a route
-	routes      []route
-	takesAll    bool // the binding creates records without a condition
-	// compileMatch compiles matchSource without the pact. A missing match is true.
+	// ownSystem is the name under the key `system`, such as "jira". Each further project of the binding, which a route adds, has
+	// a Header of its own. In that Header, system.Name differs from ownSystem, as in "jira--sup".
+	ownSystem string
+	routes    []route
+	// takesAll is true if the binding creates a copy of every shared record, without a condition.
+	takesAll bool
+	// compileMatch compiles matchSource without the pact. A binding without a match gets the expression "true".
 	compileMatch func() (*expr.Program, error)
 }
 
@@ -102,29 +109,30 @@ func readHeader(filename string, src []byte, connectors []string) (*Header, []Fi
 	return h, doc.Findings()
 }
 
-// setSource sets the source and the revision.
+// setSource sets the source and the revision. The source is src with the people files inlined, which read returns.
 func (h *Header) setSource(src []byte, read func(path string) ([]byte, error)) []Finding {
 	bundled, findings := bundle(h.doc, src, read)
-	sum := sha256.Sum256(bytes.TrimLeft(bundled, "\n")) // see yamlfile.Split
+	// yamlfile.Split pads a document with empty lines to keep its line numbers. The padding must not change the revision.
+	sum := sha256.Sum256(bytes.TrimLeft(bundled, "\n"))
 	h.source, h.revision = bundled, max(binary.BigEndian.Uint32(sum[:]), 1)
 	return findings
 }
 
-// KeyOnly reports whether the binding creates no records and maps a single field, by which it links
-// them as the targets of references.
+// KeyOnly reports whether the binding creates no records and maps a single field. Such a binding exists only to link records by
+// that field, so that other records can refer to them.
 func (h *Header) KeyOnly() bool { return h.keyOnly }
 
 // Direction returns the direction of the whole binding, which the keys direction, read_only and write_only set.
 func (h *Header) Direction() mapping.Direction { return cmp.Or(h.direction, mapping.Both) }
 
-// HasPact reports whether pacts include the binding's pact, in the version that the binding was
-// written for or a later one.
+// HasPact reports whether pacts include the binding's pact, in the version that the binding was written for or in a later
+// version.
 func (h *Header) HasPact(pacts []*pact.Pact) bool {
 	return slices.ContainsFunc(pacts, func(p *pact.Pact) bool { return p.Name == h.pactName && p.Version >= h.minVersion })
 }
 
-// PactVersion returns the version of the pact that the binding was written for, or 0 if it names
-// none. The binding stays valid under every later version that its rules fit.
+// PactVersion returns the version of the pact that the binding was written for, or 0 if the binding names no version. The
+// binding stays valid under every later version that its rules fit.
 func (h *Header) PactVersion() uint32 { return h.minVersion }
 
 // Name returns the binding's metadata.name.
@@ -167,7 +175,8 @@ func (h *Header) Connection() string { return cmp.Or(h.system.Connection, h.syst
 // Object returns the type of the local records, or "" for the connector's default.
 func (h *Header) Object() string { return h.system.Object }
 
-// Finding returns a finding at a path of the binding's file, such as "/system/scope".
+// Finding returns a finding at a path of the binding's file, such as "/system/scope". For the system of a route, a path within
+// "/system/scope" is redirected to the route's scope.
 func (h *Header) Finding(code, path, suggestion, message string) Finding {
 	if key, ok := strings.CutPrefix(path, "/system/scope"); ok && h.System() != h.ownSystem {
 		path = h.routes[slices.IndexFunc(h.routes, func(r route) bool { return r.system == h.System() })].Scope.Path + key
@@ -175,8 +184,8 @@ func (h *Header) Finding(code, path, suggestion, message string) Finding {
 	return h.doc.Finding(code, path, suggestion, "%s", message)
 }
 
-// Differs returns the name of a part in which h and other select different records, such as "scope",
-// or "" if they differ only in their rules. p is the pact of other.
+// Differs tells whether h and other sync different records. It returns the name of the first setting that differs, such as
+// "scope", or "" if the two bindings differ only in their rules. p is the pact of other.
 func (h *Header) Differs(other *Header, p *pact.Pact) string {
 	switch {
 	case h.System() != other.System():

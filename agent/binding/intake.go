@@ -17,27 +17,38 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file decides whether and where a shared record gets a local copy. The key `accept` selects the records that the binding
+// creates at all. The key `routes` sends some of them to other projects or queues, each of which is a system of its own. Systems
+// that compete for a record, such as two projects of one Jira account, are called peers. intake.Place tells the core how much
+// one system wants a record, and the peer with the highest interest gets it.
+
 // sharedSite is the member of `it` under which accept and when see the site that shared a record.
 const sharedSite = "$site"
 
 // routeRule is a compiled route.
 type routeRule struct {
-	when   *expr.Program
+	// when is the route's condition on the shared record.
+	when *expr.Program
+	// system names the system in which the route creates records.
 	system string
-	set    map[string]value.Value
-	path   string
+	// set has the local values that the route gives a new record.
+	set map[string]value.Value
+	// path is the place of the key `set` in the file, for findings.
+	path string
 }
 
 // intake implements model.Intake with the keys accept and routes.
 type intake struct {
-	b      *Binding
+	b *Binding
+	// fields lists the shared fields that Place needs.
 	fields []crdt.Field
-	// matched are the fields that decide whether a copy would satisfy the match.
+	// matched lists the shared fields that decide whether a copy would satisfy the binding's match.
 	matched []crdt.Field
 	view    filterView
 }
 
-// CreatesRecords reports whether b may create a local record. The templates forbid that with an accept that is false.
+// CreatesRecords reports whether b may create a local record. It recognizes `accept: "false"`, with which the templates forbid
+// creates.
 func CreatesRecords(b *Binding) bool {
 	return !b.LinkOnly() && (b.accept == nil || strings.TrimSpace(b.accept.Source()) != "false") && slices.ContainsFunc(b.names, b.Receives)
 }
@@ -45,8 +56,8 @@ func CreatesRecords(b *Binding) bool {
 // HasIntake reports whether b has accept or routes.
 func HasIntake(b *Binding) bool { return b.accept != nil || len(b.routes) > 0 }
 
-// NewIntake returns the rules by which b's system gets new records. With hasPeers, the result
-// also tells whether a copy would satisfy the match.
+// NewIntake returns the rules by which b's system gets new records. hasPeers is true if other systems compete for the records.
+// The system then has a higher interest in a record whose copy would satisfy its match.
 func NewIntake(b *Binding, hasPeers bool) model.Intake {
 	in := &intake{b: b, view: filterView{formats: map[string]markup.Format{}}}
 	for i := range b.pact.Fields {
@@ -70,7 +81,8 @@ func NewIntake(b *Binding, hasPeers bool) model.Intake {
 // Fields implements model.Intake.
 func (in *intake) Fields() []crdt.Field { return in.fields }
 
-// Place implements model.Intake.
+// Place returns how much the system wants a shared record, and the local values that a route sets on the copy. shared has the
+// record's values, and origin is the site that shared it. Place implements model.Intake.
 func (in *intake) Place(shared map[crdt.Field]value.Value, origin crdt.Site) (model.Placement, *model.Problem) {
 	b, input := in.b, map[string]value.Value{sharedSite: value.Text(string(origin))}
 	for f, v := range shared {
@@ -100,7 +112,8 @@ func (in *intake) Place(shared map[crdt.Field]value.Value, origin crdt.Site) (mo
 	return model.Placement{Interest: in.unrouted(interest)}, nil
 }
 
-// unrouted returns the interest in a record that no route gets. Only the binding's own system is concerned with those.
+// unrouted returns the interest in a record that no route gets. Such a record concerns only the binding's own system, whose
+// interest is own. The system of a route leaves the record alone.
 func (in *intake) unrouted(own model.Interest) model.Interest {
 	if in.b.System() != in.b.ownSystem {
 		return model.Elsewhere
@@ -148,13 +161,15 @@ func (l *loader) intake(in *file) {
 	}
 }
 
-// sharedKinds has the types that the members of a condition are checked against. Any other is checked when it is evaluated.
+// sharedKinds has, for some types of the pact, the kind that a condition is type-checked against when it is loaded. A field of
+// any other type is checked only when the condition is evaluated.
 var sharedKinds = map[pact.FieldType]connectors.FieldKind{
 	pact.TypeText: connectors.FieldText, pact.TypeRichText: connectors.FieldText, pact.TypeEnum: connectors.FieldText, pact.TypeEmail: connectors.FieldText,
 	pact.TypeBool: connectors.FieldBool, pact.TypeDateTime: connectors.FieldTime, pact.TypeTextSet: connectors.FieldSet,
 }
 
-// sharedCondition compiles a condition on the shared record. It returns nil after findings.
+// sharedCondition compiles a condition on the shared record, and checks the fields and values that it names. key is the
+// condition's key, for messages. The result may be nil if there are findings.
 func (l *loader) sharedCondition(n yamlfile.Node, key string) *expr.Program {
 	const code = "binding.expression"
 	p := l.compiler.Condition(n, key)
@@ -180,7 +195,8 @@ func (l *loader) sharedCondition(n yamlfile.Node, key string) *expr.Program {
 		for _, literal := range test.Literals {
 			if known := choices[test.Field]; test.Comparison == expr.Equals && literal != "" && len(known) > 0 && !slices.Contains(known, literal) {
 				report := n.Fail
-				if test.Field == sharedSite { // a member that leaves must not stop the system
+				// An unknown site is only a warning, because a member that leaves the pact must not stop the system.
+				if test.Field == sharedSite {
 					report = n.Warn
 				}
 				report(code, yamlfile.DidYouMean(literal, known), "%s: in the pact, %s is never %q", key, test.Field, literal)
@@ -195,7 +211,7 @@ func (l *loader) sharedCondition(n yamlfile.Node, key string) *expr.Program {
 	return p
 }
 
-// checkReceiving reports the keys for received changes that the system cannot follow.
+// checkReceiving reports the keys receive_as and on_change if they need internal entries that the system cannot add.
 func (b Checks) checkReceiving(caps connectors.Capabilities) (findings []Finding) {
 	for _, r := range b.collections {
 		if r.ReceiveAs == mapping.Internal && !caps.Collections[r.Local].Internal {

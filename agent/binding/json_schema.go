@@ -16,6 +16,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file generates the JSON Schemas of binding, test and people files, with which an editor completes and checks them. The
+// keys come from the tags of the structs in file.go. A schema for a specific system also embeds that system's fields, so that a
+// binding can be checked offline.
+
 // SchemaOptions restricts the JSON Schema of a binding file. A nil field imposes no restriction.
 type SchemaOptions struct {
 	Pact       *pact.Pact         // the pact whose fields may be mapped
@@ -47,6 +51,7 @@ func PeopleSchema() *yamlfile.Schema {
 	return SchemaOptions{}.shapes().Describe(KindPeople, "maps people whose email address or user name differs between systems; a binding refers to the file under people", peopleFile{})
 }
 
+// shapes returns the schema for each name that a struct tag `as` can have.
 func (o SchemaOptions) shapes() yamlfile.Shapes {
 	text, anything := &yamlfile.Schema{Type: "string"}, &yamlfile.Schema{}
 	anyMap := yamlfile.MapOf(anything)
@@ -116,7 +121,7 @@ func (o SchemaOptions) shapes() yamlfile.Shapes {
 
 // fields returns the schema of the fields key.
 func (o SchemaOptions) fields(s yamlfile.Shapes) *yamlfile.Schema {
-	if o.Pact == nil || len(o.Pact.Related) > 0 { // the fields would depend on the key record
+	if o.Pact == nil || len(o.Pact.Related) > 0 { // with several record types, the fields depend on the key "record"
 		return yamlfile.MapOf(o.field(s, nil)).WithTitle("field: rule")
 	}
 	out := yamlfile.Object().WithTitle("field: rule")
@@ -164,7 +169,9 @@ func (o SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema 
 			for _, v := range f.Choices() {
 				table.Add(v, "", table.AdditionalProperties)
 			}
-			if f.Type != pact.TypeEnum || len(o.Pact.Members) > 1 { // a site's own sync may have a pact.OwnValue there
+			// In a sync within one site, the table of an enum may also have keys that the pact does not list, such as
+			// "done/redmine/Rejected". See pact.OwnValue.
+			if f.Type != pact.TypeEnum || len(o.Pact.Members) > 1 {
 				table.AdditionalProperties = yamlfile.Never()
 			}
 		}

@@ -13,8 +13,9 @@ func WithoutMatch(b *Binding) *Binding {
 	return &out
 }
 
-// MissingLabel returns a local set field, and an element of it that would make rec satisfy the match. field is ""
-// if rec satisfies it already, or if no label that the match names is enough.
+// MissingLabel returns a label that a user could add to rec so that it satisfies the match, and the local field for the label.
+// With the match `"partner" in it.labels`, it returns "labels" and "partner". field is "" if rec satisfies the match already, or
+// if no single label that the match names is enough.
 func MissingLabel(b *Binding, rec *connectors.Record) (field, label string) {
 	local := b.WithNumberAndURL(rec).Fields
 	if matches, _ := b.InScope(local); matches || b.match == nil {

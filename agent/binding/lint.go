@@ -44,8 +44,9 @@ func (l *loader) lint() {
 	}
 }
 
-// checkComplete requires a table row for every pact value, unless the rule sets unmapped. A later version of the
-// pact may have added the value. That must not stop the system, which holds the value until it has a row.
+// checkComplete requires a table row for every pact value, unless the rule sets `unmapped` or only sends. A missing row of an
+// enum is only a warning if a later version of the pact may have added the value. A new value must not stop the whole system.
+// The value is held until it has a row.
 func (l *loader) checkComplete(r *mapping.Rule) {
 	if l.doc.Has(r.Path+"/unmapped") || r.Direction == mapping.Send {
 		return
@@ -53,7 +54,7 @@ func (l *loader) checkComplete(r *mapping.Rule) {
 	var missing []string
 	switch r.Field.Type {
 	case pact.TypeEnum, pact.TypeConsent, pact.TypeBool:
-		for _, v := range samples(r.Field) { // these are all values
+		for _, v := range samples(r.Field) { // for these types, the samples are all possible values
 			if _, ok := r.Table.Write(v); !ok {
 				missing = append(missing, mapping.LabelText(v))
 			}
@@ -71,8 +72,8 @@ func (l *loader) checkComplete(r *mapping.Rule) {
 	}
 }
 
-// mayPredatePact reports whether the binding may have been written for an earlier version of its pact. One that names
-// no version is judged by the pact's history, which a pact file does not have.
+// mayPredatePact reports whether the binding may have been written for an earlier version of its pact. If the binding names no
+// version, that is possible whenever the pact has a previous version. A pact that was read from a file has no previous version.
 func (l *loader) mayPredatePact() bool {
 	if l.b.minVersion == 0 {
 		return l.pact.Previous != nil
@@ -80,8 +81,8 @@ func (l *loader) mayPredatePact() bool {
 	return l.b.minVersion < l.pact.Version
 }
 
-// checkUnambiguous requires that no local value is read by two rows, and that the value of a
-// write-only row is read by another row. A later row of an enum may repeat a value that it does not write.
+// checkUnambiguous requires that each local value of a table reads as one pact value, and that some row reads the value of a
+// {write: VALUE} row. An enum has one exception: a later row may repeat a local value, if the row does not write that value.
 func (l *loader) checkUnambiguous(r *mapping.Rule) {
 	for _, row := range r.Table.Rows {
 		for i, tuple := range row.Tuples {
@@ -90,7 +91,8 @@ func (l *loader) checkUnambiguous(r *mapping.Rule) {
 			case row.Kind == mapping.RowWrite && !ok:
 				l.doc.Fail("binding.map", row.Path, "remove write: to make it a normal row", "%s is written here, but no row reads it", mapping.Labels(tuple...))
 			case i > 0 && r.Field.Type == pact.TypeEnum && !r.IsPart:
-			case row.Kind == mapping.RowList && r.Table.FirstList(tuple).Equal(row.Value): // a pair may read it instead
+			// This is the first list with the local value, which is fine even if a {send: VALUE} row reads the value instead.
+			case row.Kind == mapping.RowList && r.Table.FirstList(tuple).Equal(row.Value):
 			case row.IsRead() && !v.Equal(row.Value):
 				l.doc.Fail("binding.map", row.Path, "make one of the rows write-only: {write: VALUE}",
 					"%s is already mapped to %s", mapping.Labels(tuple...), mapping.Labels(v))

@@ -15,6 +15,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file compiles a binding file. LoadFrom is the entry point, and the top-level keys are loaded here. The loader does not
+// stop at the first mistake. It adds each mistake to the document as a finding with a position, and goes on.
+
 // Sources provides the pacts, files and connectors that a binding may refer to.
 type Sources struct {
 	Pacts []*pact.Pact
@@ -34,8 +37,8 @@ type loader struct {
 	b        *Binding
 }
 
-// Load compiles the binding in src, which is the content of the named file. The binding selects one
-// of pacts by name. Load returns either a binding or findings; use LoadFrom to get warnings too.
+// Load compiles the binding in src, which is the content of the named file. The binding selects its pact from pacts by name.
+// Load returns either a binding or findings; use LoadFrom to get warnings too.
 func Load(name string, src []byte, pacts ...*pact.Pact) (*Binding, []Finding) {
 	b, findings := LoadFrom(name, src, Sources{Pacts: pacts})
 	if b != nil {
@@ -97,9 +100,8 @@ func oneOrMany(n yamlfile.Node) []yamlfile.Node {
 	return []yamlfile.Node{n}
 }
 
-// readScope returns a scope as text, with the elements of a list separated by
-// commas, and the path of a setting within a mapping by slashes. The connector's own
-// types are applied when the object is opened.
+// readScope returns the settings of a scope as texts. The elements of a list are joined by commas. A setting within a nested
+// mapping gets a key such as "outer/inner". The connector converts the texts to its own types when the object is opened.
 func readScope(n yamlfile.Node) map[string]string {
 	if !wantOptional(n, yamlfile.Mapping) {
 		return nil
@@ -131,7 +133,7 @@ func readScope(n yamlfile.Node) map[string]string {
 	return scope
 }
 
-// choosePact selects the pact that the binding names.
+// choosePact selects the pact and the record type that the binding names. If that fails, it adds a finding and returns false.
 func (l *loader) choosePact(pacts []*pact.Pact) bool {
 	name := l.b.pactName
 	var known []string
@@ -259,6 +261,7 @@ func FieldNames(p *pact.Pact) []string {
 	return lists.Map(p.Fields, func(f pact.Field) string { return string(f.Name) })
 }
 
+// onOutOfScope validates the key on_out_of_scope.
 func (l *loader) onOutOfScope(in *file) {
 	switch in.OnOutOfScope {
 	case "":

@@ -13,6 +13,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file loads the rules for comments, worklogs and attachments. It starts at loader.collection.
+
 // CollectionOf returns the system's collection for a pact field of type t.
 func CollectionOf(t pact.FieldType) connectors.Collection {
 	switch t {
@@ -27,6 +29,7 @@ func CollectionOf(t pact.FieldType) connectors.Collection {
 // defaultMaxAttachmentBytes is the default of the key system_max.
 const defaultMaxAttachmentBytes = 100 << 20
 
+// collection loads the rule at n for the collection f, and adds it to the binding.
 func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	collection := CollectionOf(f.Type)
 	for _, key := range []string{"map", "ids", "reapply", "with", "read", "write", "default", "except", "people", "via", "workflow", "debounce"} {
@@ -64,7 +67,8 @@ func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	addCollection(l.b, rule)
 }
 
-// send loads the keys send and send_internal, and reports combinations that cannot be meant.
+// send loads the keys `send` and send_internal. It reports combinations that the author cannot have intended, such as a filter
+// that selects internal comments without send_internal.
 func (l *loader) send(rule *mapping.CollectionRule, f *pact.Field, in *fieldFile) {
 	const code = "binding.invalid"
 	var internal bool
@@ -101,6 +105,7 @@ func CommentMark(b *Binding) string { return b.commentMark }
 // validMark has only characters that every markup leaves alone.
 var validMark = regexp.MustCompile(`^[#!/]?[A-Za-z0-9-]{2,40}$`)
 
+// loadMark loads the key `mark`: a word such as "#share" that makes an internal note count as an ordinary comment.
 func loadMark(l *loader, rule *mapping.CollectionRule, n yamlfile.Node) {
 	switch text := n.AsText(); {
 	case !present(n):
@@ -172,7 +177,9 @@ func loadMaxBytes(rule *mapping.CollectionRule, size yamlfile.Node) {
 		}
 	}
 	n, err := strconv.ParseInt(number, 10, 64)
-	if err != nil || n < 1 || n > (1<<40)/unit || unit == 1 && number != text {
+	outOfRange := n < 1 || n > (1<<40)/unit
+	hasUnknownUnit := unit == 1 && number != text
+	if err != nil || outOfRange || hasUnknownUnit {
 		size.Fail("binding.invalid", "write a size such as 25 MiB", "invalid size %q", text)
 		return
 	}

@@ -16,6 +16,11 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file loads the key `fields`, which has one rule for each mapped field of the pact. It starts at loader.fields. In its
+// functions, n is the rule's YAML node, in has the rule's decoded keys, f is the pact's field, and r is the rule that is being
+// built. A function with a boolean result returns false after it has added a finding that makes the rule unusable.
+
+// fields loads all rules. n is the node of the key `fields`.
 func (l *loader) fields(n yamlfile.Node) {
 	if n.Shape() != yamlfile.Null && !n.Want(yamlfile.Mapping) { // a generated binding may have only comments there
 		return
@@ -41,7 +46,8 @@ func (l *loader) fields(n yamlfile.Node) {
 	l.b.names = lists.SortedKeys(l.b.fields)
 }
 
-// DescribeRecord names the pact of a view and, if that has several, its record type.
+// DescribeRecord names a sync for a message, as in "sync tickets". If the pact has several record types, it also names the
+// record type of view.
 func DescribeRecord(view *pact.Pact) string {
 	if len(view.Whole().Related) == 0 {
 		return "sync " + string(view.Name)
@@ -49,7 +55,8 @@ func DescribeRecord(view *pact.Pact) string {
 	return "record type " + string(view.Record) + " of sync " + string(view.Name)
 }
 
-// checkLocals reports whether a rule names its local fields.
+// checkLocals reports whether a rule names its local fields, and adds a finding if it does not. A rule needs exactly one of the
+// keys `field` and `fields`, but a rule with `parts` may have neither.
 func checkLocals(n yamlfile.Node, in *fieldFile) bool {
 	if (in.Field == "") == (len(in.Fields) == 0) && (in.Field != "" || !present(in.Parts)) {
 		n.Fail("binding.local_field", "add field: LOCAL_FIELD", "the rule must have exactly one of field and fields")
@@ -112,6 +119,7 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	}
 }
 
+// field loads the rule for one field or collection, and adds it to the binding.
 func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	if present(in.Transform) {
 		in.Transform.FailKey("binding.invalid", "use map, or read and write",
@@ -222,8 +230,9 @@ func (l *loader) checkType(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool
 		in.Except.FailKey("binding.invalid", "remove the key", "except applies only to sets")
 	}
 	structured := len(partsOf(r.Field)) > 0
-	if unmappable := structured || r.Field.Type == pact.TypeCounter || r.Field.Type == pact.TypeJSON || r.Field.Type == pact.TypeTextList; unmappable && (present(in.Map) || hasExpressions(in) ||
-		present(in.Default) || len(r.Locals) > 1) {
+	unmappable := structured || r.Field.Type == pact.TypeCounter || r.Field.Type == pact.TypeJSON || r.Field.Type == pact.TypeTextList
+	converts := present(in.Map) || hasExpressions(in) || present(in.Default) || len(r.Locals) > 1
+	if unmappable && converts {
 		n.Fail("binding.invalid", "remove those keys", "a %s field maps to one local field, without map, read, write or default", r.Field.Type)
 		return false
 	}
@@ -261,7 +270,8 @@ func (l *loader) defaultValue(r *mapping.Rule, in *fieldFile) bool {
 	}
 	v, p := mapping.Coerce(r.Field.Type, l.value(in.Default))
 	switch {
-	case r.Direction == mapping.Receive && l.b.direction == mapping.Receive: // one line turns a ready binding into a copy
+	// The default is ignored, so that adding the line "direction: receive" is enough to make a ready binding one-way.
+	case r.Direction == mapping.Receive && l.b.direction == mapping.Receive:
 		return true
 	case r.Direction == mapping.Receive:
 		in.Default.Fail("binding.invalid", "remove the key", "default has no effect on a field that is only received")
@@ -274,7 +284,7 @@ func (l *loader) defaultValue(r *mapping.Rule, in *fieldFile) bool {
 	return false
 }
 
-// valueHint suggests a valid value of f to replace the one at n.
+// valueHint suggests a valid value of f to replace the invalid value at n.
 func valueHint(f *pact.Field, n yamlfile.Node) string {
 	if text, ok := n.Text(); ok && len(f.Choices()) > 0 {
 		return yamlfile.DidYouMean(text, f.Choices())
@@ -385,7 +395,8 @@ func loadSafetyStock(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	}
 }
 
-// wallZone returns the zone of a pact's field, or nil if it has none.
+// wallZone returns the time zone of a pact field whose times come from an SQL column without a zone. It returns nil for any
+// other field.
 func wallZone(f *pact.Field) (*time.Location, error) {
 	if f.Zone == "" {
 		return nil, nil //nolint:nilnil // as documented
@@ -418,7 +429,8 @@ func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 		}
 	case in.Via != viaTransition:
 		node.Fail("binding.invalid", yamlfile.DidYouMean(in.Via, []string{viaTransition}), "invalid value %q for via", in.Via)
-	case r.Direction == mapping.Send && l.b.direction == mapping.Send: // one line turns a ready binding into a source
+	// The key is ignored, so that adding the line "direction: send" is enough to make a ready binding one-way.
+	case r.Direction == mapping.Send && l.b.direction == mapping.Send:
 	case r.Field.Type != pact.TypeEnum || len(r.Locals) != 1 || r.Direction == mapping.Send:
 		node.FailKey("binding.invalid", "remove the key", "via applies only to an enum that is written to one local field")
 	default:

@@ -10,6 +10,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file loads the rules for structured values: money, addresses, and items such as the lines of an order. Such a rule has a
+// nested rule for each part. The file also loads the rule for a consent, which says whether a contact has subscribed to mail. A
+// function with a boolean result reports whether the rule is valid, and adds a finding if it is not.
+
 // partsOf returns the parts of a money, address or items field, or nil for another type.
 func partsOf(f *pact.Field) []pact.Field {
 	switch f.Type {
@@ -63,7 +67,8 @@ func (l *loader) structured(n yamlfile.Node, r *mapping.Rule, in *fieldFile) boo
 	default:
 		for i := range r.Field.Parts { // the local items have the pact's names
 			f := &r.Field.Parts[i]
-			check, _ := pact.NewChecker(withTextRefs(f)) // it is a part of r.Checker
+			// This cannot fail, because r.Checker was built from the same parts.
+			check, _ := pact.NewChecker(withTextRefs(f))
 			zone, err := wallZone(f)
 			if err != nil {
 				n.Fail("binding.pact", "", "field %s: %s", f.Name, err)
@@ -148,7 +153,7 @@ func (l *loader) part(n yamlfile.Node, f *pact.Field, direction mapping.Directio
 	return r
 }
 
-// consent loads the keys opt_out and empty, after the table of a consent field.
+// consent loads the keys opt_out and `empty` of a consent field. It must run after the field's table is loaded.
 func (l *loader) consent(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	hasEmpty := present(in.Empty)
 	switch {
@@ -178,8 +183,9 @@ func (l *loader) consent(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	return true
 }
 
-// createEmpty makes a create without a consent write the local values empty, unless on_create has
-// others. The system's own default may be subscribed.
+// createEmpty adds to on_create the local values that mean "no consent is recorded", which are in empty. Otherwise a contact
+// that is created without a consent would get the system's default, which may be subscribed. A value that on_create already has
+// stays.
 func (l *loader) createEmpty(r *mapping.Rule, empty []value.Value) {
 	for i, name := range r.Locals {
 		if _, isSet := l.b.onCreate[name]; !isSet && r.Direction != mapping.Send && !empty[i].IsNull() {

@@ -11,7 +11,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// identityTable returns the table of an enum whose local values equal the pact's.
+// This file loads the keys of a rule that are tables: `map`, which pairs pact values with local values, `with`, and `workflow`.
+
+// identityTable returns the table of an enum whose local values equal the pact's values.
 func identityTable(f *pact.Field, path string) *mapping.Table {
 	var rows []mapping.Row
 	for _, v := range f.Choices() {
@@ -55,7 +57,7 @@ func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 	r.Table, r.ExplicitTable = mapping.NewTable(rows), true
 }
 
-// rowKind validates the keys of a row that is a mapping.
+// rowKind returns the kind of a row such as {write: VALUE}, and validates the row's keys.
 func rowKind(f *pact.Field, keys []yamlfile.Entry) mapping.RowKind {
 	for i, e := range keys {
 		switch {
@@ -70,7 +72,8 @@ func rowKind(f *pact.Field, keys []yamlfile.Entry) mapping.RowKind {
 	return mapping.RowKind(keys[0].Key)
 }
 
-// rowKey parses the pact value of a table row according to the field's type.
+// rowKey parses the pact value of a table row according to the field's type. If the value is invalid, it adds a finding and
+// returns false.
 func rowKey(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
 	v := value.Text(e.Key)
 	switch f.Type {

@@ -16,9 +16,12 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// InScope reports whether a local record satisfies the match expression. Without one, every record
-// does. The expression sees the visible text of rich text fields, which requires [Binding.ForSystem].
-// The result is false if there is a problem, whose message has no field values.
+// This file evaluates the key `match`, which selects the local records that a binding shares. InScope decides for a whole
+// record. Excludes decides from a few fields, such as a listing returns, so that the agent can skip a record without reading it.
+
+// InScope reports whether a local record satisfies the match expression. If the binding has no match, every record is in scope.
+// After [Binding.ForSystem], the expression sees rich text without its markup. The result is false if there is a problem. The
+// problem's message has no field values.
 func (b *Binding) InScope(local map[string]value.Value) (bool, *model.Problem) {
 	if b.match == nil {
 		return true, nil
@@ -30,7 +33,8 @@ func (b *Binding) InScope(local map[string]value.Value) (bool, *model.Problem) {
 	return matches && problem == nil, problem
 }
 
-// MatchFields returns the local fields that [Binding.Excludes] needs. It returns nil if that can exclude no record.
+// MatchFields returns the local fields that [Binding.Excludes] needs. It returns nil if Excludes can never exclude a record:
+// there is no match, or the match reads the whole record, its number or its URL.
 func MatchFields(b *Binding) []string {
 	if b.match == nil || b.match.Reads("") || b.match.Reads(localNumber) || b.match.Reads(localURL) {
 		return nil
@@ -38,8 +42,8 @@ func MatchFields(b *Binding) []string {
 	return slices.DeleteFunc(append([]string{}, b.match.Names()...), isPseudoField)
 }
 
-// Excludes reports whether the match is false for every record that has the given fields. It is false if a field
-// of the match is missing, or if the match fails.
+// Excludes reports whether the values in local are enough to tell that a record is out of scope, whether or not the record is
+// restricted. It returns false if local lacks a field of the match, or if the match fails.
 func (b *Binding) Excludes(local map[string]value.Value) bool {
 	names := MatchFields(b)
 	if names == nil {
@@ -61,7 +65,7 @@ func (b *Binding) Excludes(local map[string]value.Value) bool {
 	return isFalse(false) && (!b.match.Reads(localRestricted) || isFalse(true))
 }
 
-// filterView presents local records to conditions. Its maps are keyed by local field.
+// filterView prepares local records for conditions, which see texts without markup. Its maps are keyed by local field.
 type filterView struct {
 	schema  map[string]connectors.FieldSchema // nil before ForSystem
 	formats map[string]markup.Format          // from the format keys of rules
@@ -77,11 +81,12 @@ func newFilterView(b *Binding) filterView {
 	return view
 }
 
-// evaluate evaluates a condition on a local record. The input has only the fields that the condition
-// reads, so that a long or malformed text elsewhere does not make it fail.
+// evaluate evaluates a condition on a local record. The input has only the fields that the condition reads, so that a long or
+// malformed text in another field does not make it fail.
 //
-// A missing field may be misspelled or hidden from the account, so reading it is a problem. Some APIs omit
-// an empty list, so a condition that is false for an empty list is also false for a missing one.
+// If the condition reads a field that local lacks, the result is a problem, because the field may be misspelled or hidden from
+// the account. Lists are an exception, because some APIs omit an empty list. A condition that is false for an empty list is also
+// false for a missing list.
 func (view filterView) evaluate(condition *expr.Program, local map[string]value.Value) (bool, *model.Problem) {
 	input, unreadable := map[string]value.Value{}, map[string]*model.Problem{}
 	for name, v := range local {
@@ -132,14 +137,16 @@ func (view filterView) visibleValue(name string, v value.Value) (value.Value, *m
 		}
 		v = value.Text(visible)
 	}
-	if v.Kind() == value.KindText && v.AsText() == "" || v.Kind() == value.KindList && v.Len() == 0 {
+	isEmptyText := v.Kind() == value.KindText && v.AsText() == ""
+	isEmptyList := v.Kind() == value.KindList && v.Len() == 0
+	if isEmptyText || isEmptyList {
 		return value.Null(), nil
 	}
 	return v, nil
 }
 
-// CompleteExample returns a copy of a handwritten record in which the omitted fields that match reads
-// are empty.
+// CompleteExample returns a copy of a handwritten record, such as a test case has. It adds an empty value for each field that
+// the match reads and that the record omits.
 func (b Checks) CompleteExample(local map[string]value.Value) map[string]value.Value {
 	out := map[string]value.Value{}
 	if b.match != nil {

@@ -15,10 +15,15 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// This file handles the local fields that hold the names of groups, versions and the like (see connectors.Lookup),
-// and the paths that lead through references.
+// This file handles the local fields that hold the names of groups, versions and the like (see connectors.Lookup). Such names
+// are added and renamed in daily work, which is a risk for a match. The match it.group != "HR" would share all tickets of HR as
+// soon as the group is renamed. checkNames reports unknown names when a binding is checked, and checkExclusions holds the
+// affected records while it runs.
+//
+// The file also handles paths, such as assignment_group.manager.email, which read a field of a referenced record.
 
-// CreateMissing returns connectors.Write.CreateMissing for b's writes. The caller must not modify it.
+// CreateMissing returns the local fields for which a write may create a missing group, version or the like. The result is for
+// connectors.Write.CreateMissing. The caller must not modify it.
 func CreateMissing(b *Binding) []string { return b.createMissing }
 
 // createMissing loads the create_missing key of a rule.
@@ -32,7 +37,8 @@ func (l *loader) createMissing(n yamlfile.Node, r *mapping.Rule, in *fieldFile) 
 	}
 }
 
-// findPaths returns connectors.Selection.Paths, given the local fields that the binding names outside of its match.
+// findPaths returns the paths that the connector must read, for connectors.Selection.Paths. fields lists the local fields that
+// the binding names outside of its match.
 func findPaths(fields []string, match *expr.Program) []string {
 	if match != nil {
 		fields = slices.Concat(fields, match.Names(), match.Paths())
@@ -40,7 +46,8 @@ func findPaths(fields []string, match *expr.Program) []string {
 	return lists.SortedSet(lists.Filter(fields, func(name string) bool { return strings.Contains(name, ".") }))
 }
 
-// withPaths returns schema with the paths that b uses among its fields, and a copy of b whose match reads those.
+// withPaths adds the paths that b uses to schema, as if they were fields. It also returns a copy of b whose match reads these
+// paths as fields.
 func withPaths(b *Binding, schema connectors.Schema) (*Binding, connectors.Schema) {
 	var paths []string
 	for _, path := range b.selection.Paths {
@@ -53,7 +60,8 @@ func withPaths(b *Binding, schema connectors.Schema) (*Binding, connectors.Schem
 	return &out, schema
 }
 
-// referenceNames returns the field that a local field or a path begins with, and its aliases.
+// referenceNames returns the fields that a write to name sets. name is a local field or a path. The result has the field itself,
+// or the field that the path begins with, followed by that field's aliases.
 func referenceNames(schema map[string]connectors.FieldSchema, name string) []string {
 	root, _, _ := strings.Cut(name, ".")
 	if !schema[root].Paths {
@@ -65,14 +73,16 @@ func referenceNames(schema map[string]connectors.FieldSchema, name string) []str
 	return []string{root}
 }
 
-// A nameTest is a comparison of a local field that has options with literals.
+// A nameTest is a part of a condition that compares a field which has options with literals, such as it.group == "HR".
 type nameTest struct {
-	field   connectors.FieldSchema
+	field connectors.FieldSchema
+	// negated is true if the test excludes the literals, as with !=.
 	negated bool
-	unknown []string // the literals that are no option
+	// unknown lists the literals that are not among the field's options.
+	unknown []string
 }
 
-// nameTests returns the comparisons of a condition, which may be nil, with the options of fields.
+// nameTests returns the nameTests in a condition, which may be nil.
 func nameTests(condition *expr.Program, fields map[string]connectors.FieldSchema) (all []nameTest) {
 	if condition == nil {
 		return nil
@@ -80,7 +90,8 @@ func nameTests(condition *expr.Program, fields map[string]connectors.FieldSchema
 	for _, t := range condition.Tests() {
 		f := fields[t.Field]
 		literals := lists.Without(t.Literals, func(text string) bool { return text == "" })
-		if t.Comparison != expr.Equals || len(literals) == 0 || f.Lookup == nil && (f.Kind != connectors.FieldEnum || len(f.Values) == 0) {
+		hasOptions := f.Lookup != nil || f.Kind == connectors.FieldEnum && len(f.Values) > 0
+		if t.Comparison != expr.Equals || len(literals) == 0 || !hasOptions {
 			continue
 		}
 		loose := condition.Transforms(t.Field)
@@ -101,7 +112,7 @@ func optionsOf(f *connectors.FieldSchema) []string {
 	return slices.Concat(f.Values, f.Lookup.Retired)
 }
 
-// explain returns the message and the suggestion for one of t.unknown.
+// explain returns the message and the suggestion for a name in t.unknown.
 func (t *nameTest) explain(name string) (message, suggestion string) {
 	f := &t.field
 	switch {
@@ -132,7 +143,9 @@ func (c *schemaCheck) checkNames() {
 		for _, name := range t.unknown {
 			message, suggestion := t.explain(name)
 			c.fail("binding.local_field", "/match", suggestion, "match: %s", message)
-			// An enum lists only the values of new records, and a name may be about to be created, or be in the project of a route.
+			// In two cases the finding is only a warning. An enum lists only the values for new records, so old records may have
+			// other values. And a name that the match asks for may be about to be created, or may exist in the project of a
+			// route.
 			elsewhere := slices.Contains(c.b.createMissing, t.field.Name) || len(c.b.Systems()) > 1
 			c.findings[len(c.findings)-1].Warning = t.field.Lookup == nil || !t.negated && elsewhere
 		}
@@ -157,13 +170,15 @@ func (c *schemaCheck) checkCreateMissing(r *mapping.Rule, f connectors.FieldSche
 	}
 }
 
-// An exclusion is a test by which a match keeps the records of some groups, or the like, at their site. It is true for
-// those records once the group has another name, so it counts only while the schema shows that the name exists.
+// An exclusion is a test by which a match keeps the records of some group, or the like, from being shared, such as it.group !=
+// "HR". After the group is renamed, the test is true for the very records that it should exclude. So the test is trusted only
+// while the schema shows that the name exists.
 type exclusion struct {
 	nameTest
 	known map[string]bool // the field's options
 }
 
+// findExclusions returns the exclusions in a match.
 func findExclusions(match *expr.Program, fields map[string]connectors.FieldSchema) (all []exclusion) {
 	for _, t := range nameTests(match, fields) {
 		if t.negated && t.field.Lookup != nil {
@@ -185,7 +200,8 @@ func namesIn(v value.Value) []string {
 	return mapping.Texts(v)
 }
 
-// checkExclusions returns a problem if a record may match only because of a rename.
+// checkExclusions returns a problem if a record may satisfy the match only because of a rename. That is so if an excluded name
+// no longer exists, or if the record has a name that the schema does not list.
 func checkExclusions(all []exclusion, local map[string]value.Value) *model.Problem {
 	for i := range all {
 		e := &all[i]
@@ -202,8 +218,8 @@ func checkExclusions(all []exclusion, local map[string]value.Value) *model.Probl
 	return nil
 }
 
-// unknownNames is [Binding.UnknownValues] for the fields by which the match excludes records. It includes
-// the excluded names, because a new match may be more recent than the schema.
+// unknownNames returns the names that schema lacks in the fields by which the match excludes records, each as FIELD=VALUE. It
+// checks the names in the record local. It also checks the names in the match, because the match may be newer than the schema.
 func unknownNames(b *Binding, schema connectors.Schema, local map[string]value.Value) (unknown []string) {
 	for _, t := range b.negatedTests {
 		name := t.Field

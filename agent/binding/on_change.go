@@ -16,32 +16,41 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file implements the key on_change, which adds a note to a ticket when another system changes a field. For example, the
+// template "{$ticket} is now {status}" tells a help desk that engineering has finished. loader.onChange loads the key, and
+// ChangeNote.Text renders a note.
+
 // maxNoteBytes limits the template of a note.
 const maxNoteBytes = 1000
 
 // otherTicket is the placeholder for the name of the ticket that was changed, such as "OPS-1".
 const otherTicket = "$ticket"
 
+// placeholder matches {{ EXPRESSION }} and {NAME} in a template.
 var placeholder = regexp.MustCompile(`(?s)\{\{(.+?)\}\}|\{[^{}\s]*\}`)
 
 // ChangeNote is an element of the key on_change: a note for a record's users when another system changes a field.
 type ChangeNote struct {
 	Field crdt.Field
-	// To has the new values that get the note. If it is empty, all do.
+	// To has the new values that get the note. If it is empty, every new value gets the note.
 	To []string
 	// Template is CommonMark with placeholders; see [ChangeNote.Text].
 	Template string
-	// Public makes it a comment that the ticket's requester can read.
+	// Public is true if the note is a comment that the ticket's requester can read.
 	Public bool
-	// AtStart adds the note also to a copy that is created with one of the values.
+	// AtStart is true if a new copy also gets the note when it is created with one of the values.
 	AtStart bool
-	// Needs has the current values that Text reads, and Previous the fields whose earlier ones it reads.
-	Needs    model.Needs
+	// Needs lists the shared fields whose current values Text reads.
+	Needs model.Needs
+	// Previous lists the shared fields whose values before the change Text reads.
 	Previous []crdt.Field
 
-	when        *expr.Program            // may be nil
-	expressions map[string]*expr.Program // by placeholder
-	computed    model.Needs              // of when and expressions
+	// when is a further condition for the note, or nil.
+	when *expr.Program
+	// expressions has the compiled expression for each {{ EXPRESSION }} in Template, by its whole text.
+	expressions map[string]*expr.Program
+	// computed is the part of Needs that when and expressions read.
+	computed model.Needs
 }
 
 // Applies reports whether a change to v gets the note.
@@ -49,7 +58,7 @@ func (n *ChangeNote) Applies(v value.Value) bool {
 	return len(n.To) == 0 || slices.Contains(n.To, v.AsText())
 }
 
-// Change has what the expressions of a [ChangeNote] see.
+// Change describes a received change to the placeholders and expressions of a [ChangeNote].
 type Change struct {
 	model.Inputs
 	// Previous has a value for each of ChangeNote.Previous.

@@ -14,18 +14,26 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// Neighbor is a binding of the same object to another pact.
+// This file handles records that are in several syncs at once. For example, a help desk syncs its tickets with a customer in one
+// pact, and with its own engineers in another pact. Two bindings that connect the same local records to different pacts are
+// called neighbors.
+//
+// By default, a change that arrives through one binding stays in the system, and does not leave through a neighbor. The keys
+// pass_through, pass_to and `role` make exceptions, which this file evaluates.
+
+// Neighbor is another binding of the same object, such as Jira's issues, to another pact.
 type Neighbor struct {
 	*Header
-	// Apart is the key of the scope, such as "group", in which the two bindings exclude each other. It is
-	// "" if they can have a record in common.
+	// Apart is the key of the scope, such as "group", in which the two bindings exclude each other. It is "" if the bindings can
+	// have a record in common.
 	Apart string
-	// Partners is how many of the two pacts have a partner, had one, or still wait for their other side.
+	// Partners is 0, 1 or 2. It counts which of the two pacts have a partner, have had a partner, or still wait for their other
+	// side.
 	Partners int
 }
 
-// PassesThrough reports whether changes pass in both directions between n and h because of the key pass_through.
-// One of the two bindings must have turned it on, neither off, and no partner may be involved.
+// PassesThrough reports whether changes pass in both directions between n and h because of the key pass_through. At least one of
+// the two bindings must set the key to true, and neither may set it to false. Neither pact may involve a partner.
 func (n Neighbor) PassesThrough(h *Header) bool {
 	return n.Partners == 0 && !n.IsKeptApart(h) && (n.keys.PassThrough != nil || h.keys.PassThrough != nil)
 }
@@ -36,8 +44,9 @@ func (h *Header) IsKeptApart(other *Header) bool {
 	return isOff(h.keys.PassThrough) || isOff(other.keys.PassThrough)
 }
 
-// WithinCompany returns the set of the pacts that connect only systems of one agent, which has the given bindings. A
-// pact that has had a partner is not among them. Neither is a pact with a single side, because a partner may be about to join it.
+// WithinCompany returns the set of the pacts that connect only systems of this agent. bindings has all the agent's bindings. A
+// pact that has ever had a partner is not in the set. A pact with only one binding for each record type is not in the set
+// either, because a partner may be about to join it.
 func WithinCompany(bindings []*Header, pacts []*pact.Pact) map[crdt.Pact]bool {
 	within := map[crdt.Pact]bool{}
 	for _, p := range pacts {
@@ -75,7 +84,8 @@ func (h *Header) Role() model.Role { return h.role }
 // PassTo returns the key pass_to. The result must not be modified.
 func (h *Header) PassTo() []crdt.Pact { return h.keys.PassTo }
 
-// Template returns the name of the template that sets the role, link back or direction that h has.
+// Template returns the name of the setup's template that h appears to come from, such as "escalate-from". It judges by the role,
+// the direction, and the keys link_back and share_number.
 func (h *Header) Template() string {
 	switch {
 	case h.role == model.RoleDesk:
@@ -100,17 +110,22 @@ func (h *Header) Template() string {
 	return "mirror"
 }
 
-// PassesTo reports whether what arrives through h may leave through other, a binding of the same records. That
-// needs pass_to, except that a desk's escalation takes what its customers have sent. A binding that has only a
-// record's key has nothing to pass on.
+// PassesTo reports whether the data that arrives through h may leave through other, a binding of the same records. That usually
+// needs the key pass_to in h. There are two exceptions:
+//   - other has the role desk, and h does not. A desk's escalation includes the data that its customers have sent.
+//   - Either binding maps only a record's key, and so has no data to pass on.
 func (h *Header) PassesTo(other *Header) bool {
-	return slices.Contains(h.keys.PassTo, other.Pact()) || other.role == model.RoleDesk && h.role != model.RoleDesk || h.keyOnly || other.keyOnly
+	escalates := other.role == model.RoleDesk && h.role != model.RoleDesk
+	return slices.Contains(h.keys.PassTo, other.Pact()) || escalates || h.keyOnly || other.keyOnly
 }
 
-// Withholds reports whether a user may miss in the pact of other what arrives through h. It is false where the
-// roles or the directions of the two bindings imply that, and where the user has chosen it.
+// Withholds reports whether data that arrives through h stays out of the pact of other, although a user may expect it there. It
+// is false if the roles or the directions of the two bindings already imply that the data stays. It is also false if the user
+// has chosen that with `pass_through: false`.
 func (h *Header) Withholds(other *Header) bool {
-	isImplied := h.role == model.RoleDesk || h.role != "" && other.role != "" || h.direction == mapping.Send || other.direction == mapping.Receive
+	impliedByRoles := h.role == model.RoleDesk || h.role != "" && other.role != ""
+	impliedByDirections := h.direction == mapping.Send || other.direction == mapping.Receive
+	isImplied := impliedByRoles || impliedByDirections
 	return !isImplied && !h.PassesTo(other) && !h.IsKeptApart(other)
 }
 
@@ -119,9 +134,11 @@ func IsQueryKey(key string) bool {
 	return slices.Contains([]string{"filter", "jql", "query", "where", "wiql"}, key)
 }
 
-// WithoutSharingLabels returns a copy of b that neither sends nor receives the labels which the match of a neighbor
-// asks for, unless changes pass to that neighbor. They show with whom a record is shared, and would let a
-// partner share it with another.
+// WithoutSharingLabels returns a copy of b that neither sends nor receives the labels which a neighbor's match asks for. Suppose
+// the label "acme" shares a ticket with Acme. Sending that label to another partner would reveal with whom the ticket is shared.
+// Receiving it would let that partner share the ticket with Acme.
+//
+// The labels of a neighbor do sync if changes may pass from b to that neighbor, by pass_to or pass_through.
 func WithoutSharingLabels(b *Binding, neighbors []Neighbor) *Binding {
 	tests := map[string][]expr.Test{} // by local field
 	for _, n := range neighbors {
@@ -145,7 +162,8 @@ func WithoutSharingLabels(b *Binding, neighbors []Neighbor) *Binding {
 	}, func(r mapping.CollectionRule) mapping.CollectionRule { return r })
 }
 
-// mayPass reports whether a system may store element as a label that passes one of the tests. Some split it at separators.
+// mayPass reports whether a system may store element as a label that passes one of the tests. Some systems split a label at
+// separators, so that "x,acme" would become the labels "x" and "acme".
 func mayPass(element string, tests []expr.Test) bool {
 	candidates := []string{element}
 	for _, separators := range []string{",;", ",; \t\r\n"} {
@@ -154,7 +172,7 @@ func mayPass(element string, tests []expr.Test) bool {
 	for _, test := range tests {
 		for _, literal := range test.Literals {
 			fold := foldLabel
-			if fold(literal) == "" { // it is only punctuation
+			if fold(literal) == "" { // the literal has only punctuation, which foldLabel removes
 				fold = strings.TrimSpace
 			}
 			if slices.ContainsFunc(candidates, func(text string) bool { return test.Comparison.Holds(fold(text), fold(literal)) }) {

@@ -14,6 +14,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file loads people tables, which map a person's e-mail address in the pact to that person's user name or address in the
+// system. A binding has its table either inline or in a separate file. Bundle inlines such files, so that the binding's source
+// is complete by itself. The file also checks the keys that show the people of a received comment as local users.
+
 // KindPeople is the kind of a file with a people table.
 const KindPeople = "People"
 
@@ -94,8 +98,8 @@ func quote(text value.Value) string {
 	return string(b)
 }
 
-// Bundle returns src with the people files that it names inlined, so that it needs no other file.
-// Nothing else changes, and line numbers are preserved. read is like Sources.Read.
+// Bundle returns src with the people files that it names inlined, so that it needs no other file. Nothing else changes, and line
+// numbers are preserved. read returns a file by its path relative to the binding file.
 func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]byte, []Finding) {
 	doc, findings := yamlfile.Parse(name, src)
 	if doc == nil {
@@ -142,8 +146,8 @@ func namedPeople(n yamlfile.Node, path string, read func(path string) ([]byte, e
 	return people
 }
 
-// Unbundle reverses Bundle for the people files that the binding original names: where src has the
-// table of such a file inline, it gets the path instead.
+// Unbundle reverses Bundle. original is the binding as it was before bundling. Wherever src has the unchanged table of a people
+// file that original names, the table is replaced by the file's path.
 func Unbundle(src, original []byte, read func(path string) ([]byte, error)) []byte {
 	doc, _ := yamlfile.Parse("", original)
 	if doc == nil {

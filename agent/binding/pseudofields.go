@@ -13,6 +13,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file handles pseudo-fields, whose names begin with "$". They present a record's number, URL, restriction, worklogs and
+// comments to the binding as if these were local fields. WithNumberAndURL adds them to a record.
+
 // The pseudo-fields for a record's number and URL. A binding reads them like local fields, although
 // they are not in the system's schema.
 const (

@@ -13,8 +13,11 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// LoadAll is like Load for a file that may hold several bindings as YAML documents. It returns the
-// valid ones, and the findings of the others.
+// This file relates the bindings of an agent to each other. One file may have several bindings, such as one for orders and one
+// for customers. If an order refers to its customer, Targets finds the system that syncs the customers.
+
+// LoadAll is like Load for a file that may hold several bindings as YAML documents. It returns the valid bindings, and the
+// findings of the invalid bindings.
 func LoadAll(name string, src []byte, pacts ...*pact.Pact) (all []*Binding, findings []Finding) {
 	for _, doc := range yamlfile.Split(src) {
 		b, more := Load(name, doc, pacts...)
@@ -45,10 +48,11 @@ func Select(name string, src []byte, system string) ([]byte, error) {
 	return nil, fmt.Errorf("%s has the bindings of these systems: %s; select one with --system", name, strings.Join(names, ", "))
 }
 
-// Targets returns, for each other record type to which b maps references, the system that has those
-// records. That is the one that b names under references, or else the one among the agent's bindings
-// that has this type and the same pact and connection. There is a finding for each type that has no
-// such system, or several.
+// Targets returns the system that syncs the targets of b's references, for each record type other than b's own type. bindings
+// has all the agent's bindings.
+//
+// If b names a system under the key `references`, that system is used. Otherwise it is the system whose binding has the target's
+// record type, and the same pact and connection as b. There is a finding for each type that has no such system, or several.
 func (b *Binding) Targets(bindings []*Binding) (systems map[crdt.Type]string, findings []Finding) {
 	systems = map[crdt.Type]string{}
 	var seen []crdt.Type
@@ -57,7 +61,8 @@ func (b *Binding) Targets(bindings []*Binding) (systems map[crdt.Type]string, fi
 		for _, ref := range r.Field.Refs() {
 			target := b.pact.Target(ref)
 			mapsPart := slices.Contains(r.MappedParts(), string(ref.Name))
-			if target == b.Record() || slices.Contains(seen, target) || ref != r.Field && !mapsPart || mapping.IsDerived(r) {
+			isUnmappedPart := ref != r.Field && !mapsPart
+			if target == b.Record() || slices.Contains(seen, target) || isUnmappedPart || mapping.IsDerived(r) {
 				continue
 			}
 			seen = append(seen, target)
@@ -83,8 +88,8 @@ func (b *Binding) Targets(bindings []*Binding) (systems map[crdt.Type]string, fi
 	return systems, findings
 }
 
-// KeyTargets is like [Binding.Targets] for the foreign keys that b maps. It omits a type that has no such system, or
-// several, because a foreign key syncs without one.
+// KeyTargets is like [Binding.Targets] for the foreign keys that b maps, including keys to b's own record type. If a type has no
+// system, or several, KeyTargets omits it without a finding. A foreign key syncs even if its target does not.
 func KeyTargets(b *Binding, bindings []*Binding) map[crdt.Type]string {
 	systems := map[crdt.Type]string{}
 	for _, name := range b.names {

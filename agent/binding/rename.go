@@ -13,7 +13,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// This file follows the statuses and other choices that an administrator renames; see connectors.FieldSchema.ValueIDs.
+// This file lets a binding keep working after an administrator has renamed a status or another choice. A renamed value keeps its
+// ID (see connectors.FieldSchema.ValueIDs), and the key `ids` of a rule records the ID of each name. withRenames replaces the
+// former names in the binding's tables and constants with the current names.
 
 // loadIDs loads the ids key of a rule.
 func (l *loader) loadIDs(r *mapping.Rule, n yamlfile.Node) {
@@ -32,8 +34,11 @@ func (l *loader) loadIDs(r *mapping.Rule, n yamlfile.Node) {
 	}
 }
 
-// findRenames returns the renamed values by local field. The former names are those in the rules' ids, and those that
-// the schema remembers. Options that sync as texts are left out, because the other side needs their new names.
+// findRenames returns the renamed values, by local field. It takes the former names from the rules' key `ids`, and from the
+// names that the schema remembers (see KeepFormerNames).
+//
+// It skips a field that has neither categories nor a table. The options of such a field sync as plain texts, so the other side
+// needs their new names.
 func findRenames(b *Binding, schema connectors.Schema) map[string]mapping.Renames {
 	all := map[string]mapping.Renames{}
 	for i := range schema.Fields {
@@ -83,7 +88,8 @@ func withRenames(b *Binding, schema connectors.Schema) *Binding {
 	return out
 }
 
-// FormerNames implements model.EnumBinding.
+// FormerNames returns the forms that local had before an administrator renamed some of its values. It implements
+// model.EnumBinding.
 func (b *Binding) FormerNames(local model.Tuple) []model.Tuple {
 	if len(b.renames) == 0 {
 		return nil
@@ -105,8 +111,8 @@ func (b *Binding) FormerNames(local model.Tuple) []model.Tuple {
 	return all[1:]
 }
 
-// KeepFormerNames adds the ids of the values that are in old, but no longer in schema, to schema. A binding can then
-// follow a rename although its file does not have the former name.
+// KeepFormerNames copies to schema the names and IDs of the values that only old, the previous schema, has. A binding can then
+// follow a rename although its file has no ID for the former name.
 func KeepFormerNames(schema *connectors.Schema, old connectors.Schema) {
 	schema.Fields = slices.Clone(schema.Fields)
 	for i, f := range schema.Fields {
@@ -117,7 +123,7 @@ func KeepFormerNames(schema *connectors.Schema, old connectors.Schema) {
 	}
 }
 
-// UnknownStatuses returns the statuses of a record's workflows that schema lacks, in the form of [Binding.UnknownValues].
+// UnknownStatuses returns the statuses in a record's workflows that schema lacks, each as FIELD=VALUE.
 func UnknownStatuses(schema connectors.Schema, workflows map[string]connectors.Workflow) (unknown []string) {
 	for _, name := range lists.SortedKeys(workflows) {
 		f, _ := schema.Field(name)

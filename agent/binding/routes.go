@@ -16,17 +16,25 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// A binding covers its own scope and those of its routes. Each scope is a system of its own, so that it has its own
-// schema, cursor and holds, and no connector has to know of routes. The source of a route's system is the document
-// followed by a comment with the system's name, so it compiles like any other, and keeps its line numbers.
+// This file handles the key `routes`, with which one binding covers several projects or queues. For example, a binding for the
+// Jira project OPS may route some new tickets to the project SUP. Here, a scope is the set of settings that name such a project.
+//
+// Each scope is a system of its own, such as "jira" and "jira--sup". So each has its own schema, cursor and holds, and no
+// connector has to know of routes.
+//
+// A document is a binding as the user wrote it, and a source is the text that is compiled for one system. The source of the
+// binding's own system is the document. The source of a route's system is the document followed by a comment with the system's
+// name. It therefore compiles like any other source, and keeps its line numbers.
 
 const systemComment = "# This copy of the binding is that of system "
 
 var systemLine = regexp.MustCompile(`^` + systemComment + `(\S+)\r?\n?\z`)
 
-// The keys of a scope that divide a connection's records. Those of projectKeys divide records of one kind.
+// The keys of a scope that divide a connection's records.
 var (
-	projectKeys  = []string{"project", "queue", "group", "repository", "pipeline", "brand_id", "site", "template"}
+	// projectKeys divide records of one kind, such as the tickets of two projects.
+	projectKeys = []string{"project", "queue", "group", "repository", "pipeline", "brand_id", "site", "template"}
+	// kindKeys choose the kind of record, such as incidents or problems.
 	kindKeys     = []string{"table", "sobject", "type"}
 	dividingKeys = slices.Concat(projectKeys, kindKeys)
 )
@@ -34,6 +42,7 @@ var (
 // route is an element of the key routes.
 type route struct {
 	routeFile
+	// system names the system that has the route's scope.
 	system string
 }
 
@@ -54,13 +63,13 @@ func Split(src []byte) (sources [][]byte) {
 	return sources
 }
 
-// Document returns the text that a file has for a source, which may be that of a route's system.
+// Document returns the document of a source, without the comment that names a route's system.
 func Document(source []byte) []byte {
 	document, _ := cutSystem(source)
 	return document
 }
 
-// cutSystem reverses SourceFor. system is "" unless the source is that of a route.
+// cutSystem reverses SourceFor. system is "" unless the source belongs to a route's system.
 func cutSystem(source []byte) (document []byte, system string) {
 	last := bytes.LastIndexByte(bytes.TrimSuffix(source, []byte("\n")), '\n') + 1
 	if m := systemLine.FindSubmatch(source[last:]); m != nil {
@@ -81,7 +90,8 @@ func SourceFor(document []byte, system string) []byte {
 	return append(document, systemComment+system+"\n"...)
 }
 
-// Systems returns the names of all systems that h's document covers, beginning with that under its key system.
+// Systems returns the names of all systems that h's document covers. The binding's own system comes first, and then the systems
+// of its routes.
 func (h *Header) Systems() []string {
 	names := []string{h.ownSystem}
 	for _, r := range h.routes {
@@ -95,7 +105,8 @@ func (h *Header) RouteKeys() []string {
 	return lists.Without(dividingKeys, func(key string) bool { return h.scope[key] == "" })
 }
 
-// readRoutes reads the scopes of the routes. If src is the source of one of them, h gets its name and scope.
+// readRoutes reads the scopes of the routes. If src is the source of a route's system, h gets the name and the scope of that
+// system.
 func (h *Header) readRoutes(n yamlfile.Node, src []byte) {
 	h.ownSystem = h.system.Name
 	if strings.Contains(h.ownSystem, model.RouteSeparator) {
@@ -127,7 +138,8 @@ func (h *Header) readRoutes(n yamlfile.Node, src []byte) {
 	}
 }
 
-// addScope adds the scope of a route to the scopes by system, and returns the name of its system.
+// addScope returns the name of the system for the route's scope at n. scopes has the scopes that are known so far, by system,
+// and addScope adds a new scope to it. A scope that may overlap another scope gets a finding.
 func (h *Header) addScope(n yamlfile.Node, scopes map[string]map[string]string) string {
 	scope := map[string]string{}
 	maps.Copy(scope, h.scope)
@@ -149,7 +161,8 @@ func (h *Header) addScope(n yamlfile.Node, scopes map[string]map[string]string) 
 	return system
 }
 
-// overlapHint returns the advice for a route whose scope overlaps other. It names the keys, which differ between systems.
+// overlapHint returns the advice for a route whose scope overlaps the scope other. The advice names the keys to change, because
+// each connector has different keys.
 func overlapHint(other map[string]string) string {
 	keys := lists.Without(dividingKeys, func(key string) bool { return other[key] == "" })
 	if len(keys) == 0 {
@@ -158,7 +171,8 @@ func overlapHint(other map[string]string) string {
 	return "give the key " + strings.Join(keys, " or ") + " another value in this route; a type or an owner is a value to set"
 }
 
-// differences returns the values of mine for those dividingKeys that both scopes set differently.
+// differences returns the values that mine has for the dividingKeys which both scopes set, and set differently. If the result is
+// empty, the two scopes may have records in common.
 func differences(mine, theirs map[string]string) (values []string) {
 	for _, key := range dividingKeys {
 		if mine[key] != "" && theirs[key] != "" && !strings.EqualFold(mine[key], theirs[key]) {
@@ -180,9 +194,11 @@ func routeSystem(own, scope string) string {
 	return own + model.RouteSeparator + suffix
 }
 
-// IsPeer reports whether a shared record may be in only one of the systems of h and other, if both are on one account and
-// have the same record type. That applies to the scopes of one binding, and to two projects or queries, unless one of the
-// bindings names the other under sync_with.
+// IsPeer reports whether the systems of h and other are peers, which means that a shared record gets a copy in only one of them.
+// The caller must check that both are on one account and have the same record type.
+//
+// The systems of one binding's routes are always peers. Two bindings are peers if they select different projects or queries of
+// the same kind of record, unless either binding names the other under sync_with.
 func (h *Header) IsPeer(other *Header) bool {
 	switch {
 	case h.System() == other.System(), h.Pact() != other.Pact():
@@ -202,7 +218,7 @@ func (h *Header) IsPeer(other *Header) bool {
 	return slices.ContainsFunc(keys, func(key string) bool { return differs(key) && (slices.Contains(projectKeys, key) || IsQueryKey(key)) })
 }
 
-// CheckSyncWith reports the names under sync_with that are not among the agent's systems.
+// CheckSyncWith returns a finding for each name under sync_with that is not among the agent's systems.
 func (h *Header) CheckSyncWith(systems []string) (findings []Finding) {
 	for _, name := range h.keys.SyncWith {
 		if !slices.Contains(systems, name) && h.System() == h.ownSystem {
@@ -212,7 +228,9 @@ func (h *Header) CheckSyncWith(systems []string) (findings []Finding) {
 	return findings
 }
 
-// CompetesWith reports whether h and its peer other both take every new record, so that only one of them gets any.
+// CompetesWith reports whether h and other are peers that both accept every new record. One of the two systems would then never
+// get a record.
 func (h *Header) CompetesWith(other *Header) bool {
-	return h.takesAll && other.takesAll && h.System() == h.ownSystem && other.System() == other.ownSystem && h.IsPeer(other)
+	takesEveryRecord := func(h *Header) bool { return h.takesAll && h.System() == h.ownSystem }
+	return takesEveryRecord(h) && takesEveryRecord(other) && h.IsPeer(other)
 }

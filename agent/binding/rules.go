@@ -18,6 +18,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file has the methods through which the core converts values. Most of them look up the rule of the pact field f, and call
+// the method of the same name on mapping.Rule. They implement model.Binding and its optional interfaces. ForSystem and ForRecord
+// adapt all rules to one system and to one record.
+
 // noRule stands for the rule of a field that is not mapped. It has no settings, and cannot convert values.
 var noRule = &mapping.Rule{Field: &pact.Field{}}
 
@@ -47,23 +51,26 @@ func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value)
 	return r.Put(v, local)
 }
 
-// Meanings implements model.EnumBinding.
+// Meanings returns all values of the enum f that the local values stand for.
 func (b *Binding) Meanings(f crdt.Field, local model.Tuple) []value.Value {
 	return ruleOf(b, f).Meanings(local)
 }
 
-// Paired implements model.EnumBinding.
+// Paired reports in ok whether the local values are paired directly with a value of another system, by a row {send: VALUE}.
+// listed is the pact value that they would be sent as without that row.
 func (b *Binding) Paired(f crdt.Field, local model.Tuple) (listed value.Value, ok bool) {
 	return mapping.Paired(ruleOf(b, f), local)
 }
 
-// Known implements model.EnumBinding.
+// Known returns the form of v that the binding can write. That is v itself, unless v is another system's own value without a row
+// here. For "done/redmine/Rejected", the result is then "done".
 func (b *Binding) Known(f crdt.Field, v value.Value) value.Value { return ruleOf(b, f).Known(v) }
 
-// ReappliesPairs implements model.EnumBinding.
+// ReappliesPairs reports whether a changed pair of values of f also applies to existing records.
 func (b *Binding) ReappliesPairs(f crdt.Field) bool { return ruleOf(b, f).Reapply }
 
-// CurrentName returns the present label of the local value that b sends as the pact.OwnValue v, or "" if there is none.
+// CurrentName returns the label that users now see for the local value which b sends as v. v is a pact.OwnValue, such as
+// "done/redmine/Rejected", whose text keeps the name that the status first had. The result is "" if b does not send v.
 func CurrentName(b *Binding, f crdt.Field, v value.Value) string {
 	r := ruleOf(b, f)
 	if r.Table == nil || len(r.Locals) != 1 {
@@ -77,17 +84,17 @@ func CurrentName(b *Binding, f crdt.Field, v value.Value) string {
 	return cmp.Or(b.view.schema[r.Locals[0]].ValueLabels[local], local)
 }
 
-// Translates implements model.LossyBinding.
+// Translates reports whether the rule of f has a table, an expression or another setting that changes values.
 func (b *Binding) Translates(f crdt.Field) bool {
 	return mapping.Translates(ruleOf(b, f))
 }
 
-// IsUnwritable implements model.LossyBinding.
+// IsUnwritable reports whether the system refuses updates of f.
 func (b *Binding) IsUnwritable(f crdt.Field) bool {
 	return mapping.IsUnwritable(ruleOf(b, f))
 }
 
-// PersonPolicy implements model.PersonBinding.
+// PersonPolicy returns the action for a received person whom the system does not know, in the person field f.
 func (b *Binding) PersonPolicy(f crdt.Field) model.PersonPolicy {
 	r := b.fields[f]
 	if r == nil {
@@ -96,7 +103,7 @@ func (b *Binding) PersonPolicy(f crdt.Field) model.PersonPolicy {
 	return model.PersonPolicy{Hold: !r.KeepUnmapped && !r.ClearUnmapped, Clear: r.ClearUnmapped, Fallback: r.Fallback}
 }
 
-// PutUser implements model.PersonBinding.
+// PutUser returns the write that sets the person field f to a user, as the system names that user.
 func (b *Binding) PutUser(f crdt.Field, user string, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	r := b.fields[f]
 	if r == nil {
@@ -105,7 +112,8 @@ func (b *Binding) PutUser(f crdt.Field, user string, local map[string]value.Valu
 	return model.Tuple{{Name: r.Locals[0], Value: value.Text(user)}}, nil
 }
 
-// RuleDigests returns the result of model.RuleDigests.
+// RuleDigests returns a short hash of each field's rule, concatenated in the order of Fields. A hash changes only if its field
+// is converted differently.
 func (b *Binding) RuleDigests() string { return b.ruleDigests }
 
 func digestRules(b *Binding) string {
@@ -122,7 +130,8 @@ func notMapped() *model.Problem {
 	return &model.Problem{Code: mapping.CodeUnmapped, Message: "the rules do not map this field", Keep: true}
 }
 
-// Merge calls mapping.Rule.Merge for the rule of f.
+// Merge applies a local edit of f, from before to after, to base, the pact's value that before represented. It keeps the parts
+// of a text that the system cannot store.
 func (b *Binding) Merge(f crdt.Field, base value.Value, before, after model.Tuple) (value.Value, *model.Problem) {
 	if r := b.fields[f]; r != nil {
 		return r.Merge(base, before, after)
@@ -130,27 +139,28 @@ func (b *Binding) Merge(f crdt.Field, base value.Value, before, after model.Tupl
 	return value.Null(), notMapped()
 }
 
-// MappedParts implements model.PartMapper.
+// MappedParts returns the parts of f that the binding maps, such as the city of an address. It returns nil if the binding maps f
+// as a whole.
 func (b *Binding) MappedParts(f crdt.Field) []string {
 	return ruleOf(b, f).MappedParts()
 }
 
-// Shortened calls mapping.Rule.Shortened for the rule of f.
+// Shortened returns the local values that represent the text v, if v exceeds the system's length limit for f.
 func (b *Binding) Shortened(f crdt.Field, v value.Value) (local model.Tuple, ok bool) {
 	return ruleOf(b, f).Shortened(v)
 }
 
-// Truncated calls mapping.Rule.Truncated for the rule of f.
+// Truncated reports whether local has the start of the text v, without its end.
 func (b *Binding) Truncated(f crdt.Field, v value.Value, local model.Tuple) bool {
 	return ruleOf(b, f).Truncated(v, local)
 }
 
-// Clipped calls mapping.Rule.Clipped for the rule of f.
+// Clipped returns the local text of f cut to the pact's length limit, if the text exceeds that limit.
 func (b *Binding) Clipped(f crdt.Field, local model.Tuple) (v value.Value, ok bool) {
 	return ruleOf(b, f).Clipped(local)
 }
 
-// LinkImages calls mapping.Rule.LinkImages for the rule of f.
+// LinkImages returns the write that gives the images in the rich text f the URLs of their attachments, or nil.
 func (b *Binding) LinkImages(f crdt.Field, v value.Value, local map[string]value.Value) model.Tuple {
 	return ruleOf(b, f).LinkImages(v, local)
 }
@@ -185,8 +195,9 @@ func (b *Binding) ForSystem(schema connectors.Schema, caps connectors.Capabiliti
 	return out
 }
 
-// ForRecord returns a binding for one record, in whose rich text an image refers to the URL of the
-// attachment with its name, and a mention reads as a name. It returns b if the record needs neither.
+// ForRecord returns a binding for the rich text of one record. With it, an image refers to the URL of the attachment that has
+// the image's name, and a mention of a user reads as the user's name. ForRecord returns b if the record has neither attachments
+// with URLs nor mentions.
 func (b *Binding) ForRecord(rec *connectors.Record) model.Binding {
 	var files markup.Attachments
 	for i := range rec.Attachments() {
@@ -203,7 +214,7 @@ func (b *Binding) ForRecord(rec *connectors.Record) model.Binding {
 		func(r mapping.CollectionRule) mapping.CollectionRule { return r.ForRecord(files, mentions) })
 }
 
-// FullText calls mapping.Rule.FullText for the rule of f.
+// FullText returns the whole local text of f without markup, if it is so long that only its beginning is shared.
 func (b *Binding) FullText(f crdt.Field, local map[string]value.Value) (text string, ok bool) {
 	if r := b.fields[f]; r != nil {
 		return r.FullText(local)
@@ -211,18 +222,19 @@ func (b *Binding) FullText(f crdt.Field, local map[string]value.Value) (text str
 	return "", false
 }
 
-// Overflow calls mapping.Rule.Overflow for the rule of f.
+// Overflow returns the received text v without markup, if the system's length limit lets local hold only its beginning.
 func (b *Binding) Overflow(f crdt.Field, v value.Value, local map[string]value.Value) (text string, ok bool) {
 	return ruleOf(b, f).Overflow(v, local)
 }
 
-// MayOverflow calls mapping.Rule.MayOverflow for the rule of f.
+// MayOverflow is a fast test that is true whenever Overflow returns a text.
 func (b *Binding) MayOverflow(f crdt.Field, local map[string]value.Value) bool {
 	return ruleOf(b, f).MayOverflow(local)
 }
 
-// UnknownValues returns the values of a record that should be mapped by their id or category, or that the match
-// needs to know, but that schema lacks. An administrator has probably added or renamed them since. Each has the form FIELD=VALUE.
+// UnknownValues returns the values of a record that schema lacks, each as FIELD=VALUE. An administrator has probably added or
+// renamed these values since the schema was read. Only the values that matter are returned: a value that a table would map by
+// its ID or its category, and a name in a field by which the match excludes records.
 func (b *Binding) UnknownValues(schema connectors.Schema, local map[string]value.Value) (unknown []string) {
 	for _, name := range b.names {
 		r := b.fields[name]
@@ -231,7 +243,8 @@ func (b *Binding) UnknownValues(schema connectors.Schema, local map[string]value
 		}
 		f, _ := schema.Field(r.Locals[0])
 		text := local[f.Name].AsText()
-		if mayBeRenamed(&f, text) || r.ByCategory && text != "" && f.CategoryOf(text) == "" && !r.Table.HasLabel(0, text) {
+		lacksCategory := r.ByCategory && text != "" && f.CategoryOf(text) == "" && !r.Table.HasLabel(0, text)
+		if mayBeRenamed(&f, text) || lacksCategory {
 			unknown = append(unknown, f.Name+"="+text)
 		}
 	}
@@ -243,10 +256,12 @@ func (b *Binding) UsesTransitions(f crdt.Field) bool {
 	return ruleOf(b, f).ViaTransition
 }
 
-// NextTransition returns the next write toward goal, which is the result of Put for f. It returns
-// goal if that is one transition away, or if the transitions from the record's status are unknown.
-// The path avoids the statuses in passed, and those that would take the record out of scope, or into
-// that of another pact. Without a known path, see mapping.Rule.Detour.
+// NextTransition returns the next write that moves a ticket's status along its workflow. goal is the result of Put for f. On the
+// way from To Do to Done, for example, the next write may be In Progress. NextTransition returns goal itself if the goal is one
+// transition away, or if the transitions from the current status are unknown.
+//
+// The path avoids the statuses in passed. It also avoids a status that would take the record out of scope. If no path is known,
+// mapping.Rule.Detour chooses a status.
 func (b *Binding) NextTransition(f crdt.Field, goal model.Tuple, rec *connectors.Record, passed []value.Value) (model.Tuple, *model.Problem) {
 	if !b.UsesTransitions(f) {
 		return goal, nil

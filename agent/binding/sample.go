@@ -14,6 +14,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file generates example values for the fields of a pact. Lint and the round-trip tests use them to check that a rule reads
+// back the value that it has written.
+
 // samples returns example values of a pact field, for testing expressions. They match the field's
 // pattern, if it has one.
 func samples(f *pact.Field) []value.Value {
@@ -113,6 +116,7 @@ func patternSamples(pattern string) []value.Value {
 
 const maxSampleBytes = 1 << 10
 
+// generateMatch appends to b a text that matches re. choice selects among alternatives, characters and numbers of repetitions.
 func generateMatch(b *strings.Builder, re *syntax.Regexp, choice int) {
 	if b.Len() > maxSampleBytes {
 		return

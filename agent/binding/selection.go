@@ -9,12 +9,14 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Selection returns the local fields and collections that the binding uses, so that a connector
-// can skip the others. Comments are always selected, because a comment can explain a change that an
-// automation rule made; they are optional unless the binding syncs or writes them. All fields are
-// selected if match uses `it` other than as it.NAME.
+// Selection returns the local fields and collections that the binding uses, so that a connector can skip all other fields and
+// collections. All fields are selected if the match uses `it` other than as it.NAME.
+//
+// Comments are always selected, because a comment can explain a change that an automation rule made. They are optional, unless
+// the binding syncs, reads or writes comments.
 func (b *Binding) Selection() connectors.Selection { return b.selection }
 
+// findSelection computes the result of Binding.Selection.
 func findSelection(b *Binding) connectors.Selection {
 	sel := connectors.Selection{Collections: []connectors.Collection{connectors.Comments}, OptionalComments: b.onDelete.Comment == "" && !b.notes.Commands}
 	used := lists.Map(b.collections, mapping.CollectionRule.Collection)

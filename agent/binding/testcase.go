@@ -11,20 +11,33 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file loads the test cases that a user writes for a binding, under its key `tests` or in a separate file. testrun.go runs
+// them.
+
 // testCase is one element of the tests key: local values, received values and the expected results.
 type testCase struct {
-	name       string
-	doc        *yamlfile.Document
-	path       string // in doc
-	local      map[string]value.Value
-	receive    map[crdt.Field]value.Value
-	sent       map[crdt.Field]value.Value // nil if not checked
-	writes     map[string]value.Value     // nil if not checked
-	steps      map[string][]string        // by pact field
-	matches    *bool
-	entry      connectors.Entry
-	collection mapping.CollectionRule // the rule for entry
-	entrySent  *bool
+	name string
+	doc  *yamlfile.Document
+	// path is the place of the case in doc.
+	path string
+	// local has the values of the local record.
+	local map[string]value.Value
+	// receive has the pact values that the record receives.
+	receive map[crdt.Field]value.Value
+	// sent has the pact values that local is expected to be sent as. It is nil if the case does not check them.
+	sent map[crdt.Field]value.Value
+	// writes has the local values that are expected to be written. It is nil if the case does not check them.
+	writes map[string]value.Value
+	// steps has the statuses that are expected to be written in turn, by pact field.
+	steps map[string][]string
+	// matches says whether local is expected to satisfy the match. It is nil if the case does not check that.
+	matches *bool
+	// entry is a local comment, worklog or attachment.
+	entry connectors.Entry
+	// collection is the rule for entry.
+	collection mapping.CollectionRule
+	// entrySent says whether entry is expected to be sent. It is nil if the case does not check that.
+	entrySent *bool
 }
 
 type testCaseFile struct {
@@ -116,7 +129,8 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 		}
 		if l.b.fields[f.Name] == nil {
 			if l.b.readFields[f.Name] {
-				out[f.Name], _ = mapping.CoerceField(f, v) // the expression then sees an empty field
+				// Only an expression reads this field. If the value does not convert, the expression sees an empty field.
+				out[f.Name], _ = mapping.CoerceField(f, v)
 			} else if !l.doc.Has("/fields/" + name) { // otherwise its rule already has a finding
 				at.FailKey("binding.pact", "map it under fields, or remove it from the test case", "the binding does not map %s", name)
 			}

@@ -15,6 +15,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
+// This file runs the test cases that a user has written for a binding, as `entente config test` does. A case needs no system: it
+// gives the local and the received values itself. Each method testRun.checkX checks one key under `expect`.
+
 // TestResult is the outcome of one test case.
 type TestResult struct {
 	Name string `json:"name"`
@@ -37,7 +40,8 @@ type TestFailure struct {
 type testRun struct {
 	b *Binding
 	testCase
-	coveredRows map[string]bool // by path
+	// coveredRows has the paths of the table rows that the cases have used so far.
+	coveredRows map[string]bool
 	failures    []TestFailure
 }
 
@@ -74,6 +78,7 @@ func runTests(b *Binding) ([]TestResult, map[string]bool) {
 	return out, covered
 }
 
+// fail records a failed expectation. part is its path within the test case.
 func (run *testRun) fail(part, field string, want, got any, format string, args ...any) {
 	f := run.doc.Finding("binding.test", run.path+part, "", "%s: %s", run.name, fmt.Sprintf(format, args...))
 	run.failures = append(run.failures, TestFailure{Finding: f, Field: field, Want: fmt.Sprint(want), Got: fmt.Sprint(got)})
@@ -112,7 +117,8 @@ func (run *testRun) checkWrites() {
 	}
 	writes := map[string]value.Value{}
 	for _, f := range lists.SortedKeys(run.receive) {
-		if run.markCovered(f, run.receive[f]); !run.b.Receives(f) { // an expression may read it
+		// A case may give a field that the binding does not write, because an expression of another field reads it.
+		if run.markCovered(f, run.receive[f]); !run.b.Receives(f) {
 			continue
 		}
 		w, p := run.b.Derive(f, run.receive[f], model.Inputs{Record: run.receive}, run.local)

@@ -12,6 +12,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file shows a user how a binding would map one record, without changing anything. Previews and checks use it.
+
 // Trial is the result of mapping one field of a record in both directions.
 type Trial struct {
 	Field     crdt.Field
@@ -21,26 +23,28 @@ type Trial struct {
 	Shared *pact.Field
 	// Local has the values of the local fields that the rule reads.
 	Local map[string]value.Value
-	// Sent is the pact's value, if the field is sent. SendHold is set instead if the value cannot
-	// be converted; a warning means a quiet hold.
-	Sent     value.Value
+	// Sent is the pact's value, if the field is sent.
+	Sent value.Value
+	// SendHold is set if the local value cannot be converted. A warning means a quiet hold.
 	SendHold *Finding
-	// Writes has the local values to write for the pact value Received. It is empty if the record
-	// already has the value, and nil if nothing is received. CreateWrites has the values for a new
-	// record. ReceiveHold is set if Received cannot be converted.
-	Received             value.Value
+	// Received is the pact value with which the way back is tried.
+	Received value.Value
+	// Writes has the local values to write for Received. It is empty if the record already has the value, and nil if nothing
+	// is received. CreateWrites has the values to write to a new record.
 	Writes, CreateWrites model.Tuple
-	ReceiveHold          *Finding
+	// ReceiveHold is set if Received cannot be converted.
+	ReceiveHold *Finding
 }
 
-// RecordTrial is what a binding would do with one record. Every preview and check of a record is a view of it.
+// RecordTrial describes how a binding would treat one record. Every preview and check of a record is based on it.
 type RecordTrial struct {
 	// Name is the record's number, or else its key.
 	Name string
-	// Matches means that the binding's match selects the record, and MatchProblem is set if that fails.
-	Matches      bool
+	// Matches is true if the binding's match selects the record.
+	Matches bool
+	// MatchProblem is set if the match cannot be evaluated.
 	MatchProblem *model.Problem
-	// Restricted means that the record is not shared, because its system restricts it.
+	// Restricted is true if the record is not shared because its system restricts it, as with a private issue.
 	Restricted bool
 	Fields     []Trial
 }
@@ -58,8 +62,8 @@ func (b Checks) TryRecord(rec *connectors.Record, received map[crdt.Field]value.
 // IsHeld reports whether the field would wait for an operator instead of being sent.
 func (t *Trial) IsHeld() bool { return t.SendHold != nil && !t.SendHold.Warning }
 
-// Try maps each field of a record to the pact and back. For the way back it uses the field's value
-// in received if there is one, and otherwise the value that it read.
+// Try maps each field of a record to the pact and back. For the way back, it uses the field's value in received, or else the
+// shared value in b.Inputs. If neither has the field, it uses the value that it has just read from local.
 func (b Checks) Try(local map[string]value.Value, received map[crdt.Field]value.Value) []Trial {
 	out := make([]Trial, 0, len(b.names))
 	for _, name := range b.names {
@@ -82,7 +86,9 @@ func (b Checks) Try(local map[string]value.Value, received map[crdt.Field]value.
 		if maps.Copy(in.Record, received); given || isShared {
 			v = in.Record[name]
 		}
-		if r.Direction != mapping.Send && (given || isShared || p == nil && (!mapping.IsDerived(r) || r.Table != nil)) {
+		// Get cannot reverse a write expression, so it returns no pact value for a derived rule without a table.
+		readPactValue := p == nil && (!mapping.IsDerived(r) || r.Table != nil)
+		if r.Direction != mapping.Send && (given || isShared || readPactValue) {
 			t.Received = v
 			t.Writes, p = b.Derive(name, v, in, local)
 			if p == nil && !r.ViaTransition { // a create omits a status that needs transitions
