@@ -6,6 +6,8 @@
 //
 // A value that cannot be converted results in a model.Problem. The problem quotes a field's value only if the value was looked
 // up in a table.
+//
+// Within agent, it may import core/... and expr.
 package mapping
 
 import (

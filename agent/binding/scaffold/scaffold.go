@@ -3,6 +3,8 @@
 // New matches the system's fields to a pact's fields by name, label, type and options. It writes the certain matches as rules.
 // It writes the uncertain matches as comments, with a reason and alternatives. NewPact proposes a pact. The output of both
 // functions is deterministic.
+//
+// Within agent, it may import binding, mapping, pactfile and tables.
 package scaffold
 
 import (

@@ -6,6 +6,8 @@
 // [Locate] finds or names the tables. [Prepare] plans the statements for everything that the database lacks. [Collisions] checks
 // that two databases cannot generate the same id. [FindDrift] finds later changes of the tables, and a [Revision] builds the
 // version of the pact that follows these changes.
+//
+// Within agent, it may import binding and mapping.
 package tables
 
 import (
