@@ -23,11 +23,8 @@ import (
 // the edited text, for a system that cannot edit the copy.
 
 // Reconcile writes remote entries to a record's child collections, oldest first. It
-// starts at most one write.
-func Reconcile(p *Planner) { reconcile(p) }
-
-// reconcile is [Reconcile] with a result. busy is true if it has started a write, or if a comment waits for its files.
-func reconcile(p *Planner) (busy bool) {
+// starts at most one write. busy is true if it has started a write, or if a comment waits for its files.
+func Reconcile(p *Planner) (busy bool) {
 	// Capture may have stopped early, and the entries that it has not reached would look missing.
 	if p.BudgetExhausted() {
 		p.Requeue()
@@ -473,7 +470,7 @@ func WriteEntriesFirst(p *Planner, reverting bool) (opened bool) {
 	if !pending {
 		return false
 	}
-	return reconcile(p) || p.OpenWrite() != nil
+	return Reconcile(p) || p.OpenWrite() != nil
 }
 
 // CountIncoming calls add for each entry that would be copied to a newly created record.

@@ -82,7 +82,7 @@ type pass struct {
 	suspects []crdt.Field
 	// fromShadow is true if the record was not read, and Rec has values from the shadow; see [UpdateFromShadow].
 	fromShadow bool
-	// desired is the last result of desiredRegister, which saves decrypting the value again.
+	// desired is the last result of desiredRegister, which saves decrypting the value again. It is only a cache.
 	desired *Register
 }
 

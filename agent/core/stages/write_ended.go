@@ -61,7 +61,7 @@ func WriteEnded(p *CallInput, e *event.Written) (out WriteOutcome) {
 	case in.UnsubscribesUnlinked():
 		endUnsubscribe(p, in, e.Fault)
 	case e.Fault == nil:
-		out.NewLink.Due = succeed(p, e, in)
+		out.NewLink = succeed(p, e, in)
 		out.ReadBack = readBack(p, e, in)
 	default:
 		fault := asDenial(in, e.Fault)
@@ -97,29 +97,30 @@ func journalResult(p *CallInput, e *event.Written, in *plan.Intent) {
 
 // succeed keeps a successful write open until a read has shown its result. After a create, it links the new record. due says how
 // [Confirm] must publish that link, if the record was read back.
-func succeed(p *CallInput, e *event.Written, in *plan.Intent) (due LinkDue) {
+func succeed(p *CallInput, e *event.Written, in *plan.Intent) (link NewLink) {
 	p.Do(plan.RetryAlike{Intent: in})
 	in.State, in.SinceMillis, in.Receipt = plan.IntentDone, p.Now, e.Receipt
 	switch {
 	case in.Kind != connectors.WriteCreate:
 		p.Do(plan.SaveWrite{Intent: in})
-		return LinkNotDue
+		return link
 	case e.Receipt.Key == "":
 		// The system has not said which record it has created, so the agent must find that record as after a timeout.
 		in.State = plan.IntentInDoubt
 		p.Do(plan.SaveWrite{Intent: in})
-		return LinkNotDue
+		return link
 	case e.Record == nil:
 		// Confirm does not follow, so LinkCreated publishes the link itself.
 	case p.Sys.Capabilities.History || p.Rec.Deleted || in.MayExist || p.Call.Relinks:
-		due = PlainLinkDue
+		link.Due = PlainLinkDue
 	default:
 		// In a system without a history the link needs a shadow digest. A first link can carry the digest in the same op.
-		due = ShadowDigestDue
+		link.Due = ShadowDigestDue
 	}
 	in.Key = e.Receipt.Key
-	p.Do(plan.LinkCreated{Intent: in, Key: in.Key, PublishLater: due != LinkNotDue})
-	return due
+	p.Do(plan.LinkCreated{Intent: in, Key: in.Key, PublishLater: link.Due != LinkNotDue})
+	link.Linked = true
+	return link
 }
 
 // readBack reports whether the record was read after the write. If it was not, readBack queues that read. In both cases a read
