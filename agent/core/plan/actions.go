@@ -13,6 +13,19 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// Terms:
+//
+//   - A work item, or item, is a queued read or create of a record, or a transfer of a file. The backlog is the queued bulk work,
+//     such as that of a backfill.
+//   - A listing is a system's list of its changed records, as a poll returns it.
+//   - An open write is the record's intent. A reference is a field that names another record, its target.
+//   - A follower is a ticket that only gets the status and comments of another shared record.
+//   - A former link is the link that a record had in an earlier sync, which has ended. Adoption links such a record again.
+//   - An existing record is older than the sync, so the other side may already have a copy that somebody made by hand.
+//   - To erase a record is to remove its data at all sites. The purge then removes that data from the agent's files.
+//   - A note is a comment that is not synced: the agent's message to a ticket's users, or a user's command such as /escalate.
+//   - "Sync" is the lasting agreement between systems, and never one pass.
+
 // Action is one change of the agent's state. This file has all types of actions, and package pipeline applies them in the order in
 // which the rules have added them. An action concerns the planner's system and record, unless its fields name another.
 type Action interface{ isAction() }
@@ -29,12 +42,14 @@ type (
 	EmitAfter struct{ *Op }
 	// SetShadow stores the shadow as it is at the end of the stage. Use [Planner.EditShadow].
 	SetShadow struct{ Shadow *shadow.Record }
-	// SetLoop stores the loop detector's count for a field, or deletes the count if Loop is nil.
+	// SetLoop stores the loop detector's count for a field, or deletes the count if Loop is nil. In a sync loop, rules in two
+	// systems keep answering each other's changes.
 	SetLoop struct {
 		Field crdt.Field
 		Loop  *Loop
 	}
-	// SetDefended stores the edit of a field that the agent defends if it loses a conflict, or deletes it if Edit is nil.
+	// SetDefended stores the edit of a field that the agent defends if it loses a conflict, or deletes it if Edit is nil. To
+	// defend an edit is to apply the field's conflict policy to it, such as a merge.
 	SetDefended struct {
 		Field crdt.Field
 		Edit  *DefendedEdit
@@ -65,8 +80,8 @@ type (
 	}
 	// Release retries a refused write now.
 	Release struct{ model.Hold }
-	// RetryIfChanged retries the record's refused writes if the record has changed since their last attempt. For example, a user may
-	// have filled in the field that a transition requires. State is a fingerprint of the record as it is now.
+	// RetryIfChanged retries the record's refused writes if the record has changed since their last attempt. For example, a user
+	// may have filled in the field that a transition requires. State is a hash of the record as it is now.
 	RetryIfChanged struct{ State string }
 	// RetryAlike tries the refused writes that resemble the successful write Intent. A permission may have been granted since.
 	RetryAlike struct{ Intent *Intent }
@@ -100,7 +115,8 @@ type (
 		// Reason tells an operator what the item waits for. It is "" if the item only waits for its turn.
 		Reason string
 	}
-	// DropTombstone forgets that a listing has reported a local record as deleted.
+	// DropTombstone forgets that a listing has reported a local record as deleted. (That report is not the glossary's tombstone,
+	// which is part of the pact.)
 	DropTombstone struct{ Key connectors.Key }
 	// EndBackoff makes an item due now that is waiting after a failure.
 	EndBackoff struct{ Item model.Item }
@@ -150,7 +166,8 @@ type (
 		Intent  *Intent
 		InDoubt bool
 	}
-	// RepeatWrite sends an open write again. The system recognizes the repetition by its correlation key.
+	// RepeatWrite sends an open write again. Unlike a retry, which is a new write, this repetition has the same correlation key,
+	// so the system applies it only once.
 	RepeatWrite struct{ Intent *Intent }
 	// LookUp searches the system for the correlation key of an open create, to find out whether the create has happened.
 	LookUp struct{ Intent *Intent }
@@ -175,7 +192,7 @@ type (
 	// ClaimUniqueValues follows a create that was refused because a unique value is taken. If a row that is waiting to be deleted has
 	// that value, the row gives it up; see OfferUniqueValues.
 	ClaimUniqueValues struct{ Intent *Intent }
-	// SetDuplicate marks the local record as a duplicate, or removes the mark if Duplicate is nil.
+	// SetDuplicate flags the local record as a second copy that a late create has made, or removes the flag if Duplicate is nil.
 	SetDuplicate struct{ Duplicate *Duplicate }
 )
 
@@ -313,7 +330,8 @@ const (
 	// FinishMerge continues a [Merge] of shared records that has had to wait, for example for a write.
 	FinishMerge
 
-	// IndexShared indexes a newly shared record by its natural key and its identifiers, before the feed has returned its ops.
+	// IndexShared indexes a newly shared record by its natural key and its other identifiers, such as a second e-mail address.
+	// Other records can then be matched with it before the feed has returned its ops.
 	IndexShared
 	// IndexReferences stores which records this record refers to, and queues the records that have waited for it to be linked.
 	IndexReferences
@@ -327,7 +345,8 @@ const (
 	RewriteReferrers
 	// ReleaseKey queues the rows and the shared records that are waiting for this record's primary key.
 	ReleaseKey
-	// OfferUniqueValues lets creates claim the unique values of this row, whose delete is blocked; see [ClaimUniqueValues].
+	// OfferUniqueValues lets creates claim the unique values of this row, whose delete must wait because other rows refer to it;
+	// see [ClaimUniqueValues].
 	OfferUniqueValues
 	// WithdrawOffers ends OfferUniqueValues: creates can no longer claim this row's unique values.
 	WithdrawOffers

@@ -14,6 +14,10 @@ import (
 // This file finds out who made the changes that a record's history lists under the agent's account. Besides the agent, that
 // account is used by the system's rules that run during the agent's writes, and by a person if the agent works with that person's
 // token. Only the agent's intents show which of the changes are the agent's own. [Attribute] is the entry point.
+//
+// Terms: the history is the system's own list of a record's changes. An entry's actor is who made the change, and Actor.Self is
+// true for the agent's account. A shared field f is mapped to one or more local fields. The parameter in is the intent of the
+// record's open write, or nil. A note is a comment that is not synced, such as the agent's message to a ticket's users.
 
 // maxWriteTime is how long after its start a write, and the rules that run in it, can change a record.
 const maxWriteTime = 10 * time.Second
@@ -25,10 +29,13 @@ const maxWriteTime = 10 * time.Second
 // the feed. Attribute then changes nothing.
 func Attribute(p *FieldPlanner) (ownAccount []crdt.Field, wait bool) {
 	in := p.OpenWrite()
+	// Nothing is attributed without a history, for a record that was only looked up in place of a create (MayExist), or while the
+	// agent applies another system's delete.
 	if len(p.Rec.History) == 0 || in != nil && (in.MayExist || in.AppliesDelete()) {
 		return nil, false
 	}
 	p = newPass(p)
+	// After a lost store, the agent has no intents to compare the history with.
 	if changes, _ := newChanges(p, nil); p.IsRebuilding() || !slices.ContainsFunc(changes, func(c connectors.Change) bool { return c.Actor.Self }) {
 		return nil, false
 	}
@@ -36,6 +43,7 @@ func Attribute(p *FieldPlanner) (ownAccount []crdt.Field, wait bool) {
 	rec.History = slices.Clone(rec.History)
 	for _, f := range p.Sys.Binding.Fields() {
 		created := in != nil && in.Kind == connectors.WriteCreate
+		// Counters are skipped. So is a field that was never compared, unless the agent has just created the record.
 		if !KindOf(p.Pact, f).Versioned() || p.Shadow.Field(f).Observed == "" && !created {
 			continue
 		}
@@ -53,8 +61,8 @@ func Attribute(p *FieldPlanner) (ownAccount []crdt.Field, wait bool) {
 	return ownAccount, false
 }
 
-// attributeLocal is Attribute for one local field of f. in is the open write, or nil. The corrections go to out, which is a copy
-// of the history. byUser is true if a user made any of the changes, and wait is as for Attribute.
+// attributeLocal is Attribute for one local field of f. The corrections go to out, which is a copy of the history. byUser is true
+// if a user made any of the changes, and wait is as for Attribute.
 func attributeLocal(p *FieldPlanner, in *Intent, f crdt.Field, local string, out []connectors.Change) (byUser, wait bool) {
 	own := ownAccountChanges(p, local)
 	written := indexOfWrite(p, in, f, own)
@@ -69,6 +77,7 @@ func attributeLocal(p *FieldPlanner, in *Intent, f crdt.Field, local string, out
 		} else if forgotten {
 			continue
 		}
+		// A further change at the time of the agent's write or note comes from a rule that this write or note has set off.
 		if i > written && (isDuringWrite(p, in, c.At) || isDuringNote(p, c.At)) {
 			c.Actor = OwnRule
 			continue
@@ -81,6 +90,7 @@ func attributeLocal(p *FieldPlanner, in *Intent, f crdt.Field, local string, out
 // ownAccountChanges returns the indexes of the changes of a local field that the agent's account made
 // since the record was last captured.
 func ownAccountChanges(p *FieldPlanner, local string) (own []int) {
+	// mark is a history mark: the ID of the newest history entry at the last read.
 	mark := p.Shadow.HistoryID
 	at := indexOfMark(p.Rec.History, mark)
 	for i := at + 1; i < len(p.Rec.History); i++ {
@@ -93,8 +103,8 @@ func ownAccountChanges(p *FieldPlanner, local string) (own []int) {
 	return own
 }
 
-// indexOfWrite returns the index of the history entry that the write in has made for f, or -1. own lists the candidates, as
-// indexes into the history.
+// indexOfWrite returns the index of the history entry that the open write has made for f, or -1. The slice own lists the
+// candidates, as indexes into the history.
 func indexOfWrite(p *FieldPlanner, in *Intent, f crdt.Field, own []int) int {
 	if !isWriting(in, f) {
 		return -1
@@ -105,7 +115,9 @@ func indexOfWrite(p *FieldPlanner, in *Intent, f crdt.Field, own []int) int {
 			return i
 		}
 	}
-	// No entry has the written value, so the system may have stored another value.
+	// No entry has the written value, so the system may have stored another value. The write is then the first entry that changed
+	// a written local field which did not have that value yet. The entry must be from the time of the write, unless an update is
+	// known to have succeeded.
 	for _, i := range own {
 		c := &p.Rec.History[i]
 		isDoneUpdate := in.Kind == connectors.WriteUpdate && in.State == IntentDone
@@ -127,9 +139,9 @@ func setsWrittenValue(p *FieldPlanner, f crdt.Field, c *connectors.Change, w Fie
 		len(stored) >= MinTruncatedBytes && strings.HasPrefix(model.NormalizeText(v).AsText(), stored)
 }
 
-// isStepOfWrite reports whether the change c is an intermediate step of the write in, for which the connector needed several
+// isStepOfWrite reports whether the change c is an intermediate step of the open write, for which the connector needed several
 // calls. written is the change that the last call made. A workflow transition is never such a step, because each transition is a
-// write of its own.
+// write of its own. MinClockCorrection, which is two seconds, limits how far apart the steps of an update may be.
 func isStepOfWrite(p *FieldPlanner, in *Intent, f crdt.Field, c, written *connectors.Change) bool {
 	return in.Kind == connectors.WriteCreate ||
 		!isFreeText(p, f) && !p.Sys.Binding.UsesTransitions(f) && written.At.Sub(c.At) <= MinClockCorrection
@@ -148,6 +160,7 @@ func isEarlierWrite(p *FieldPlanner, f crdt.Field, c *connectors.Change) bool {
 // shadow lacks. wait is true if the feed may still deliver such a version.
 func mayBeForgottenWrite(p *FieldPlanner, in *Intent, f crdt.Field, c *connectors.Change) (forgotten, wait bool) {
 	started := IncarnationMillis(p.Self.Incarnation)
+	// The store knows all writes of this run. The time is converted to the agent's clock, with a margin for that estimate.
 	if c.At.Add(-p.ClockAhead-MinClockCorrection).UnixMilli() > started || isDuringWrite(p, in, c.At) && in.CalledMillis >= started {
 		return false, false
 	}
@@ -157,7 +170,7 @@ func mayBeForgottenWrite(p *FieldPlanner, in *Intent, f crdt.Field, c *connector
 	return false, !p.IsCaughtUp()
 }
 
-// isDuringWrite reports whether a time on the system's clock falls into the write in, which may be nil.
+// isDuringWrite reports whether a time on the system's clock falls into the write of the intent in, which may be nil.
 func isDuringWrite(p *FieldPlanner, in *Intent, at time.Time) bool {
 	if in == nil {
 		return false

@@ -19,6 +19,16 @@ import (
 // because of the agent's write is called a reaction.
 //
 // The last part of the file serves [Confirm]. It handles a rule that replaces a value while the agent is writing it.
+//
+// Terms:
+//
+//   - f is a shared field, and observed has its local values as just read. The history is the system's list of the record's
+//     changes.
+//   - A consent is a field such as a newsletter subscription, in which an unsubscribe wins over concurrent edits.
+//   - A note is a comment that is not synced, such as the agent's message to a ticket's users.
+//   - A debounced edit waits until the value has stopped changing.
+//   - There are three clocks. The system's is p.ClockAhead ahead of the agent's, which is p.Self.AheadMillis ahead of the hub's.
+//     Stamps are on the hub's clock.
 
 const (
 	// maxReactionDelay is how long after the agent's write an automation's change counts as a reaction
@@ -77,12 +87,15 @@ func withFields(p *FieldPlanner, fields model.Tuple) *connectors.Record {
 
 // findAutomated returns the change that automations have made to f. ok is false if the field has no such change.
 func findAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (a automated, ok bool) {
+	// replaced is true if a rule is known to have changed f, although the history does not attribute a change to an automation.
 	replaced := slices.Contains(p.pass.replaced, f) || changedByEntryWrite(p, f)
 	if !replaced && len(p.Rec.History) == 0 {
 		return a, false
 	}
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
 	stop, complete := sh.Observed.Tuple().Only(locals)
+	// After a restore of the system that an operator has accepted, all differences count as edits. And without the shadow's
+	// values, there is no earlier state to compare with.
 	if p.RestoreAccepted || sh.Observed == "" || !complete {
 		return a, false
 	}
@@ -118,6 +131,8 @@ func changedByEntryWrite(p *FieldPlanner, f crdt.Field) bool {
 	entries := p.Rec.Children[in.Collection]
 	added := model.IndexOfEntry(entries, in.Receipt.Entry)
 	changes = lists.Filter(changes, func(c connectors.Change) bool { return slices.Contains(locals, c.Field) })
+	// The history must have exactly one change of the status, in a person's name. undoAutomations finds a change that the history
+	// attributes to an automation.
 	if added < 0 || len(changes) != 1 || changes[0].Actor.Automation {
 		return false
 	}
@@ -131,7 +146,7 @@ func changedByEntryWrite(p *FieldPlanner, f crdt.Field) bool {
 	return delay >= 0 && delay < time.Second
 }
 
-// isPromptReadBack reports whether the write in, which may be nil, has succeeded and began at most maxWriteTime ago.
+// isPromptReadBack reports whether the intent in, which may be nil, is a successful write that began at most maxWriteTime ago.
 func isPromptReadBack(p *FieldPlanner, in *Intent) bool {
 	return in != nil && in.State == IntentDone && p.Now-in.CalledMillis <= maxWriteTime.Milliseconds()
 }
@@ -152,6 +167,7 @@ func statusStep(p *FieldPlanner, f crdt.Field, local model.Tuple) int {
 	if problem != nil || !isStatus(p, f) {
 		return -1
 	}
+	// An administrator may have paired the status directly with a status of another system. listed is its value without the pair.
 	if listed, paired := pairOf(p, f, local); paired {
 		val = listed
 	}
@@ -188,6 +204,7 @@ func captureAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (capt
 		return false
 	}
 	actual := p.Rec
+	// A user's earlier edit is captured from the record as it was before the automation ran.
 	p.Rec = a.before
 	captureValue(p, f, before)
 	p.Rec = actual
@@ -196,6 +213,7 @@ func captureAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (capt
 		// The user's earlier edit is held or debounced, so the automation's change has to wait too.
 		return true
 	}
+	// A revert writes the shadow's version back, so the shadow must have one.
 	if action == AutomationRevert && !sh.Version.ID.IsZero() {
 		startRevert(p, f, observed)
 		return true
@@ -297,6 +315,7 @@ func inspectAutomated(p *FieldPlanner, f crdt.Field, a automated, before, observ
 		return facts
 	}
 	sh, past := p.Shadow.Fields.Get(f), backfilledUntil(p)
+	// past is the time up to which the record's content belongs to a backfill, or 0.
 	facts.Reaction, facts.Historical = true, past > 0 && c.millis <= past
 	facts.Superseded = facts.Receives && compareVersion(want, sh.Version) == VersionNewer
 	// A rule that ran inside an update has reacted to the update, and not to a comment or file.
@@ -307,12 +326,15 @@ func inspectAutomated(p *FieldPlanner, f crdt.Field, a automated, before, observ
 	chosen := isChosenStatus(p, f, before, want) || facts.Historical && isStatus(p, f)
 	// Each comment or file explains only one reaction, so the agent reverts at most once for each.
 	if !inUpdate && !harmless && sh.Reverts < c.entries && chosen {
-		// The order of the agent's own writes is known even if the sites' clocks differ.
+		// copiedFirst is true if the agent copied the comments before it wrote the status, which came from another agent. The
+		// order of the agent's own writes is known even if the sites' clocks differ.
 		copiedFirst := sh.Observed.Equal(before) && !p.IsOwnAuthor(sh.Version.ID.Author) && c.copiedMillis <= sh.WroteMillis
 		facts.Outdated = copiedFirst || c.entryMillis <= statusDeadline(p, f, a.before, before)
 	}
 	// The reaction is dated at its cause. If a user wrote a comment and edited the field in one action, the user's edit then
 	// wins.
+	// caused is the time of the cause on the system's clock, less sameAction. The edit time moves back to it, but by at most
+	// maxReactionDelay, and never forward.
 	caused := time.UnixMilli(c.millis + p.Self.AheadMillis).Add(p.ClockAhead - sameAction)
 	SetInMap(&p.pass.backdated, f, at.Add(-min(max(at.Sub(caused), 0), maxReactionDelay)))
 	return facts
@@ -453,7 +475,7 @@ func shareIfUnset(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 }
 
 // setBySystem reports whether the system has chosen the value of a field that a create left out. That is the case if the history
-// has a change of the field, if the field is a person such as a default assignee, or if it is a computed column. Other defaults
+// has a change of the field, if the field has a person such as a default assignee, or if it is a computed column. Other defaults
 // count as the system's form of an empty field.
 func setBySystem(p *FieldPlanner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
@@ -487,7 +509,7 @@ func replacedOnWrite(p *FieldPlanner, f crdt.Field, w FieldWrite, stored model.T
 
 // replacedByRule reports whether the system stored another choice than w wrote, and that counts as a rule's change. It never
 // counts as such if the binding reverts the changes of automations, because writing again would have the same result. Nor does it
-// for a consent, or for a field that depends on a status.
+// for a consent, or for a field that depends on a status, as a resolution does.
 func replacedByRule(p *FieldPlanner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
 	if !replacedOnWrite(p, f, w, stored) || p.Sys.OnAutomation == model.AutomationRevert || isRanked(p, f) || statusOf(p, f) != "" {
 		return false

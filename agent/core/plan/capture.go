@@ -19,6 +19,18 @@ import (
 //
 // Throughout, observed holds the local values of the field f as they were just read. One shared field may be mapped to several
 // local fields, such as a status and a resolution.
+//
+// Terms:
+//
+//   - A scalar is a field with one register. The open write is the record's intent.
+//   - An automation is a rule or bot of the system. To revert its change is to write the shadow's values back.
+//   - A debounced edit waits until the value has stopped changing.
+//   - A consent is a field such as a newsletter subscription. Its unsubscribe "prevails": it wins over every edit that has not
+//     seen it.
+//   - A late write is a write of the agent that timed out, and took effect afterward.
+//   - A value is foreign if another sync has written it to the same local record, and does not pass it on to this sync.
+//   - A value is "unshared" if it stays in this system. The agent keeps it for a restore if it overwrites the value.
+//   - "Stale" here describes a change that the connector has flagged as an accident, and not a store; see Change.Stale.
 
 // Unsettled lists the local values that [Capture] has neither sent nor accepted. [Update] needs it.
 type Unsettled struct {
@@ -36,6 +48,8 @@ func Capture(p *FieldPlanner, open *Intent, replaced []crdt.Field) Unsettled {
 	return p.pass.unsettled
 }
 
+// captureFields captures each field by the rules of its kind. It skips the fields of the open write, whose outcome is still
+// unknown. It also skips a field that waits for an operator's decision, because a restored database has missed its change.
 func captureFields(p *FieldPlanner, open *Intent) {
 	holdOversizeSets(p)
 	for _, f := range p.Sys.Binding.Fields() {
@@ -101,12 +115,14 @@ func captureValue(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 // captureChange handles a field whose local values differ from its shadow.
 func captureChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if awaitsClearing(p, f) {
-		// A repair has discarded the value before a poll reported the edit. Update empties the field.
+		// A repair by "entente verify" has discarded the value before a poll reported the edit. Update empties the field.
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedDiscarded)
 		return
 	}
 	c, sh := inspectChange(p, f, observed), p.Shadow.Fields.Get(f)
 	action := c.Decide()
+	// A binding may undo local edits of a field that it only receives. staysLocal is true for a change that would otherwise
+	// remain in this system.
 	staysLocal := action == CaptureUnsent || action == CaptureHoldUnmapped || action == CaptureIgnore && !isEmpty(observed)
 	if restoresAtOnce(p, f) && staysLocal {
 		revertToPactValue(p, f, observed)
@@ -120,6 +136,7 @@ func captureChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	}
 	switch action {
 	case CaptureEmit:
+		// After a lost store, a column is held if its value may be either an edit or an outdated version.
 		if !isHeldByRecovery(p, f) {
 			checkAndEmitEdit(p, f, observed, &c)
 		}
@@ -155,6 +172,8 @@ func captureChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	case CaptureHoldLateWrite:
 		holdLateValue(p, f, c.late)
 	case CaptureHoldUnmapped:
+		// The shadow was lost with the store, and the field refers to a record that is not linked yet. The evidence of whether a
+		// user has edited the field must be used now, because the next read no longer rebuilds the shadow.
 		if p.IsRebuilding() && !c.HasValue && c.problem.Code == model.CodeRefUnresolved && !f.IsPart() {
 			recoverUnresolved(p, f, observed, c.problem)
 		} else {
@@ -204,7 +223,7 @@ type Change struct {
 	Echo bool
 	// Stopped is true if a user has edited the field, but it also has a local value that another sync does not pass on.
 	Stopped bool
-	// Stale is true if the system suspects that the change is no edit, and the binding can write the pact's value again. For
+	// Stale is true if the connector has flagged the change as an accident, and the binding can write the pact's value again. For
 	// example, a user has saved a form that was opened before the agent's write.
 	Stale bool
 	// Substituted is true if the agent's write of another field has made the system choose the nearest value. For example, a task
@@ -319,13 +338,17 @@ func inspectChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) (c chang
 		isDue := compareVersion(c.want, sh.Version) == VersionNewer && needsNoWrite(p, f, c.wanted, observed)
 		c.SameValue, c.EqualsPact = false, c.EqualsPact && (isDue || c.wanted.Equal(c.val))
 	}
+	// The pact's version is not adopted while its source is about to send it again as a paired value. A field that an expression
+	// computes (a derived field) must also have the expression's result.
 	c.EqualsPact = c.EqualsPact && !awaitsPair(p, f, c.want) && (!isDerived(p, f) || mapsTo(p, f, observed, c.want))
+	// The second term is the removal of a person who was only this site's own, while the pact has another value.
 	c.OwnPerson = isUnidentified(p, f, observed) || sh.Person != shadow.PersonShared && c.val.IsNull() && !c.EqualsPact
 	return c
 }
 
 // checkAndEmitEdit sends an edit that a user has made on the shadow's version. It holds the edit instead if the edit cannot be
-// merged into the pact's version, is part of a sync loop, or is stopped by the brake.
+// merged into the pact's version, is part of a sync loop (two systems keep answering each other's changes), or is stopped by the
+// brake.
 func checkAndEmitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *change) {
 	sh, when := p.Shadow.Fields.Get(f), editTimeOf(p, f, observed)
 	val, problem := mergeLossyEdit(p, f, observed, c)
@@ -336,6 +359,7 @@ func checkAndEmitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *ch
 	if detectLoop(p, f, observed, when) || applyOutgoingBrake(p, f) {
 		return
 	}
+	// An automation's reaction to the agent's write is dated at its cause, so that a user's edit from the same action wins.
 	if at, ok := p.pass.backdated[f]; ok {
 		when.At = at
 	}
@@ -410,6 +434,7 @@ func emitFieldOp(p *FieldPlanner, f crdt.Field, val value.Value, base editBase, 
 	if field.Type == pact.TypePerson && val.IsNull() && hasUnmappedPerson(p, f, model.Pick(p.Rec.Fields, p.Locals(f))) {
 		op.Code = codeUnidentified
 	}
+	// The op must win over the pact's current version if the user has seen that version, may have seen it, or has unsubscribed.
 	if covers(p, op.Base, want) || base.inDoubt || kindOfType(field.Type).rank(val) == RankPrevails {
 		op.Above = max(op.Above, want.Op.Stamp)
 	}
@@ -427,6 +452,7 @@ func emitFieldOp(p *FieldPlanner, f crdt.Field, val value.Value, base editBase, 
 	}
 	if onto != nil {
 		recordRebasedEdit(p, emitted.ID, onto)
+		// The system lacks the merged value. The shadow keeps its old version, so that Update writes that value.
 		return base.version, true
 	}
 	recordDefendedEdit(p, field, emitted.ID, version)

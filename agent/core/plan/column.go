@@ -15,6 +15,9 @@ import (
 // This file handles changes to the columns of a synced table. If a column is added, its rows get a default that nobody has
 // chosen, and that must not overwrite a real value at another site; see syncNewColumn. If a column is renamed, the shadow follows
 // it; see followRename.
+//
+// Terms: f is a shared field, which is one column here, and observed has its local values as just read. Update is the rule that
+// later writes the pact's values to the row.
 
 // syncNewColumn is the initial sync of one field of a linked row with a primary key, as after a column was added. A real value
 // wins over a default. Two different real values are held, unless the binding has a policy for the initial sync.
@@ -24,6 +27,8 @@ import (
 func syncNewColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value, want *Register) (decided bool) {
 	field, known := p.Pact.Field(f)
 	isRowField := known && p.Pact.PrimaryKey
+	// The usual rules apply after a lost store, to a null, to a consent (in which an unsubscribe wins), and to a field that
+	// carries the record's number or URL.
 	if !isRowField || p.IsRebuilding() || val.IsNull() || isRanked(p, f) || p.Sys.Binding.UsesNumberOrURL(f) {
 		return false
 	}
@@ -64,6 +69,8 @@ func followRename(p *FieldPlanner, f crdt.Field) bool {
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
 	before := sh.Observed.Tuple()
 	observed, complete := p.Observed(f)
+	// The field must be a whole column with one register, so no counter or set element. An exact field carries its values as an
+	// SQL column stores them.
 	isScalarColumn := known && (field.Exact || p.Pact.PrimaryKey) && KindOf(p.Pact, f).Versioned() && !f.IsPart()
 	hasOneLocal := len(before) == 1 && len(locals) == 1
 	if !isScalarColumn || !complete || !hasOneLocal || !p.Sys.Binding.Sends(f) {
@@ -85,6 +92,7 @@ func isDefault(f *pact.Field, v value.Value) bool {
 	case v.IsNull() || ok && text == "":
 		return true
 	case !ok || f.Column == nil || f.Column.Default == nil && (!f.Column.NotNull || f.Type == pact.TypeText):
+		// Without a declared default, only a NOT NULL column that is no text has a default besides the empty values above.
 		return false
 	}
 	constant := "0"

@@ -13,6 +13,15 @@ import (
 // This file serves "entente verify" and the sweep. [Compare] finds the fields in which a local record differs from the pact, and
 // gives a reason for each: the change may be on its way, held, intended by a setting, or a drift that nothing would correct.
 // [Distrust] starts the repair of a field.
+//
+// Terms:
+//
+//   - f is a shared field, observed has its local values as just read, and r is the pact's version of f.
+//   - A field is "versioned" if it has one register. A counter is not.
+//   - The shadow's Unshared says why a local value was not sent, or is "".
+//   - A one-way copy is a record that receives fields and sends none.
+//   - A tracker is a system whose issues follow those of an upstream project.
+//   - The open write is the record's intent.
 
 // Difference is a field whose local value does not represent the pact's.
 type Difference struct {
@@ -55,6 +64,7 @@ func Compare(p *FieldPlanner, open *Intent) []Difference {
 	for i := range differing {
 		p.pass.suspects = append(p.pass.suspects, differing[i].Field)
 	}
+	// With SplitWrites, the update would plan only its first field.
 	p.EditShadow().SplitWrites = false
 	planned := updateFields(p, nil)
 	for i := range differing {
@@ -92,10 +102,13 @@ func explain(p *FieldPlanner, f crdt.Field, writing, planned, emitted bool) Diff
 	d := Difference{Field: f}
 	switch h, held := fieldHold(p, f); {
 	case writing, h.Code == model.CodeRefUnresolved && planned:
+		// The hold of a reference does not count if the update can write the field, because the target has been linked since.
 		d.Reason = verified.Unwritten
 	case held:
 		d.Reason, d.Hold = verified.Held, h
 	case emitted, slices.Contains(p.pass.unsettled.Debounced, f), version == VersionOlder:
+		// The local value is on its way: it would be sent now, waits until it stops changing, or is newer than the pact's
+		// version.
 		d.Reason = verified.Unsent
 	case awaitsKey(problem):
 		d.Reason = verified.KeyMissing
@@ -109,6 +122,7 @@ func explain(p *FieldPlanner, f crdt.Field, writing, planned, emitted bool) Diff
 		// The field has a person whom the pact does not have, or whom the binding cannot map.
 		d.Reason, d.Code = verified.Kept, string(shadow.UnsharedPerson)
 	case p.Origin.Undecided && b.Sends(f) && !sendsField(p, f):
+		// Another sync has written the value, and nobody has chosen yet whether its values pass on to this sync.
 		d.Reason = verified.Withheld
 	case passesNow(p, f):
 		d.Reason, d.Outgoing = verified.Drifted, true
@@ -119,6 +133,7 @@ func explain(p *FieldPlanner, f crdt.Field, writing, planned, emitted bool) Diff
 	case versioned && r.IsZero() && hasFirstDefault(p, f):
 		d.Reason = verified.Converted
 	case versioned && r.IsZero() && b.Sends(f), version == VersionSame && !b.Receives(f) && p.IsOwnAuthor(r.Op.Author):
+		// The pact lacks a value that the binding sends, or has an outdated value of a field that this system only sends.
 		d.Reason, d.Outgoing = verified.Drifted, true
 	case !p.BindingOf(p.System).Receives(ruleOf(f)), versioned && r.IsZero():
 		d.Reason = verified.OneWay
@@ -161,6 +176,7 @@ func isKeptBySetting(p *FieldPlanner, f crdt.Field) bool {
 		// UnsharedInitial comes from the setting on_initial_sync, or from the linking of an existing record.
 		return true
 	default:
+		// A rule of the system has set the value. That explains the difference only if the binding does not share such changes.
 		byRule := why == shadow.UnsharedAutomation || why == shadow.UnsharedReaction || why == shadow.UnsharedDefault && !hasFirstDefault(p, f)
 		return byRule && !sharesAutomations(p)
 	}
@@ -218,7 +234,8 @@ func isOneWayCopy(p *FieldPlanner, f crdt.Field) bool {
 }
 
 // hasFirstDefault reports whether the agent created the copy without a value for f, and f still has the default that the system
-// gave it. Such a default is the system's form of an empty field.
+// gave it. Such a default is the system's form of an empty field. In a table, it is a real value, so the result is false for a
+// column.
 func hasFirstDefault(p *FieldPlanner, f crdt.Field) bool {
 	sh := p.Shadow.Fields.Get(f)
 	locals := p.Locals(f)

@@ -12,9 +12,20 @@ import (
 // the system may have normalized or ignored the value, a user may have edited the field since, or a write that timed out may not
 // have happened. [Confirm] is the entry point. For each written field, inspectReadBack gathers the facts, and [ReadBack.Decide]
 // tells these cases apart.
+//
+// Terms:
+//
+//   - The parameter in is the intent of the write. w is its part for the shared field f, and observed has the local values of f
+//     as just read.
+//   - The history is the system's list of the record's changes. in.Mark is a history mark: the ID of the newest entry before the
+//     write.
+//   - A revision is the system's token for a state of the record. It changes when the record does.
+//   - A transition is one step of a workflow. A status may take several transitions, each of which is a write.
+//   - A consent is a field such as a newsletter subscription, in which an unsubscribe "prevails" over concurrent edits.
+//   - To keep a value "for a restore" is to store it, so that an operator can bring it back.
 
-// Confirm updates the shadow from the first read after the write in, a create or an update. replaced lists the fields for which a
-// rule of the system has stored another value than the agent wrote.
+// Confirm updates the shadow from the first read after a create or an update, whose intent is in. replaced lists the fields for
+// which a rule of the system has stored another value than the agent wrote.
 func Confirm(p *FieldPlanner, in *Intent) (replaced []crdt.Field) {
 	p = newPass(p)
 	created := in.Kind == connectors.WriteCreate
@@ -39,7 +50,9 @@ func (scalar) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 	facts := inspectReadBack(p, f, in, &trace, observed, want)
 	lacksEvidence := !facts.History && !facts.SameRevision
 	if facts.Create && lacksEvidence && !isRanked(p, f) && isPromptReadBack(p, in) && replacedOnWrite(p, f, w, observed) {
-		// No user edits the records of a backfill so quickly, so such a record counts as unchanged since its create.
+		// A create has stored another choice than was written, such as another status, and neither a history nor a revision shows
+		// why. The read came within seconds. No user edits the records of a backfill so quickly, so such a record counts as
+		// unchanged since its create. A consent (isRanked) is excepted.
 		facts.SameRevision = backfilledUntil(p) > 0
 	}
 	action := facts.Decide()
@@ -164,6 +177,8 @@ func (r ReadBack) Decide() ConfirmAction {
 	case r.Done && !edited && r.PersonDropped:
 		return ConfirmHoldPerson
 	case r.Done && !edited && r.Kept && !r.Wrote && (r.History || r.SameRevision):
+		// The history or the revision must prove that the write changed nothing. Otherwise a user may have set the old value
+		// again.
 		return ConfirmHoldKept
 	case r.History:
 		return r.decideByHistory()
@@ -210,8 +225,8 @@ func (r ReadBack) EditedSinceCreate() bool { return r.Create && (r.EditedBefore 
 // written value.
 func (r ReadBack) looksUnwritten() bool { return !r.Done && r.Unchanged && r.Match != MatchExact }
 
-// inspectReadBack gathers the facts about the field f after the write in. want has the local values that were written, and
-// observed has the values that the read has returned. trace summarizes the field's history.
+// inspectReadBack gathers the facts about the field f after the write of the intent in. want has the local values that were
+// written, and observed has the values that the read has returned. trace summarizes the field's history.
 func inspectReadBack(p *FieldPlanner, f crdt.Field, in *Intent, trace *WriteTrace, observed, want model.Tuple) ReadBack {
 	w, sh, create := in.Fields.Get(f), p.Shadow.Field(f), in.Kind == connectors.WriteCreate
 	done := create || in.State == IntentDone
@@ -357,8 +372,8 @@ func keepEchoPair(p *FieldPlanner, f crdt.Field, next shadow.Field) shadow.Field
 	return next
 }
 
-// ConfirmMayEmit reports whether [Confirm] may send local values for the write in, a create or an update of fields. That is so
-// for every create, for an update that has overwritten a change, and for an edit with an uncertain base.
+// ConfirmMayEmit reports whether [Confirm] may send local values for the intent in, which is a create or an update of fields.
+// That is so for every create, for an update that has overwritten a change, and for an edit with an uncertain base.
 func ConfirmMayEmit(p *FieldPlanner, in *Intent) bool {
 	p = newPass(p)
 	for f, w := range in.Fields.All() {

@@ -17,6 +17,15 @@ import (
 // losing edit in a conflict record. The pact may have another policy for the field: prefer one site, merge the edits, or ask an
 // operator. The agent whose edit lost applies that policy with ordinary ops. It does so only for its newest edit of the field,
 // which is called the defended edit. [ResolveConflicts] is the entry point.
+//
+// Terms:
+//
+//   - The loser is the op that lost, and mine is its value. cur is the field's current version, and theirs is its value.
+//   - A base has two parts. Pred is the op that was edited, and Origin is the feed position up to which the author had seen the
+//     field. A version without an origin is not in the feed yet.
+//   - To restate a version is to emit its value again, based on both sides of a conflict. That closes the conflict at every site.
+//   - An unsubscribe is the value of a consent field, such as a newsletter subscription, that "prevails" over concurrent edits.
+//   - System.OnInitialSync is the binding's setting for which side wins an initial sync.
 
 // Conflict is a conflict record of the planned record.
 type Conflict struct {
@@ -40,7 +49,8 @@ const (
 // field is held.
 const maxMerges = 3
 
-// NewestWins reports whether a field's conflicts are left to the hub, where the newest edit wins.
+// NewestWins reports whether a field's conflicts are left to the hub, where the newest edit wins. That is not so for a consent,
+// whose values have a rank.
 func NewestWins(f *pact.Field) bool {
 	return f.Policy() == pact.PolicyNewest && kindOfType(f.Type).rank(value.Null()) == RankByTime
 }
@@ -71,6 +81,8 @@ func applyConflictPolicy(p *FieldPlanner, c *Conflict) {
 	}
 	cur, mine := desiredRegister(p, f), c.Value
 	theirs, readable := cur.readable()
+	// The policy needs the winner or a later version, readable and delivered by the feed. Until then, cur may be an op in the
+	// outbox, the loser itself, or older than the winner.
 	if !readable || cur.Origin.IsZero() || cur.Op.ID() == c.Loser.ID() || cur.Op.Stamp < c.Winner.Stamp {
 		return // the current version is still in flight
 	}
@@ -89,6 +101,7 @@ func applyConflictPolicy(p *FieldPlanner, c *Conflict) {
 		// The loser is an unsubscribe. It lost to an edit that had seen only another, later unsubscribe; see Op.SetStamp.
 		emitPreferred(p, c, mine, c.Loser.Base.Origin)
 	case sh.Person != shadow.PersonShared && sh.Version.ID == cur.Op.ID():
+		// The system has accepted the winning version of a person field, but has kept a person of its own.
 		resolveKeptPerson(p, c, defended, mine, theirs)
 	case h.Outgoing && !h.IsConflict():
 		// A newer local edit is held, so the losing edit is left alone.
@@ -242,6 +255,7 @@ func restateWinner(p *FieldPlanner, c *Conflict, defended *DefendedEdit) {
 		setSynced(p, f, sh.Observed.Tuple(), op)
 		setPersonState(p, f, sh.Person, sh.PartnerHasOwn)
 	}
+	// The new op may lose a conflict too. Restates then shows that it had no value of its own.
 	next := DefendedEdit{Restates: crdt.Base{Pred: cur.Op.ID(), Origin: cur.Origin}}
 	if defended.Op == cur.Op.ID() { // the current version is itself a defended local edit
 		next = *defended
@@ -340,6 +354,7 @@ func undecidedEdit(p *FieldPlanner, f crdt.Field, r *Register) *outbox.Entry {
 	if e == nil || !e.Acked {
 		return e
 	}
+	// The hub has the edit, but the local feed has not reached it, so the agent does not know yet whether it has lost.
 	if (defended || isConcurrentCreate(p, &e.Op, &r.Op)) && e.Offset > p.Feed.Offset {
 		return e
 	}
@@ -356,6 +371,8 @@ func editAtRisk(p *FieldPlanner, f crdt.Field, r *Register) (edit crdt.OpID, def
 		}
 		return edit, false
 	}
+	// seen walks back from r through its predecessors in the outbox. If it reaches the shadow's version, r is based on that
+	// version.
 	observed, seen := p.Shadow.Field(f).Version.ID, r.Op.Base.Pred
 	for _, e := range slices.Backward(pendingOps(p)) {
 		switch e.Op.ID() {

@@ -15,6 +15,10 @@ import (
 // edit that has not seen it, even over a newer edit. In the code, an unsubscribe is a value that "prevails". For concurrent ops,
 // Op.SetStamp ensures that through their stamps. This file handles the unsubscribes that the agent already has, in the pact or in
 // the local record.
+//
+// Terms: f is the consent field, and observed has its local values as just read. An opt-in is any other value, and "yields". The
+// history is the system's list of the record's changes. A debounced edit waits until the value has stopped changing. The methods
+// of the type consent implement [Kind], and Update is the rule that writes the pact's values.
 
 // codeUnsubscribed is the journal code of a local edit that an unsubscribe overruled.
 const codeUnsubscribed = "consent.overruled"
@@ -52,8 +56,8 @@ func isUnevenUnsubscribe(p *FieldPlanner, f crdt.Field) bool {
 	return ok && p.Sys.Binding.Receives(f) && prevails(p, f, observed)
 }
 
-// discardLocal keeps a user's unsubscribe that has not been sent. The agent discards local values after a system was restored
-// from a backup, and the unsubscribe may be newer than the restore.
+// discardLocal gives up the local value, as for any field, but keeps a user's unsubscribe that has not been sent. The agent
+// discards local values after a system was restored from a backup, and the unsubscribe may be newer than the restore.
 func (c consent) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if !isUnsentUnsubscribe(p, f, observed) || writtenByAgent(p, f) {
 		c.scalar.discardLocal(p, f, observed)
@@ -66,6 +70,8 @@ func isOverruled(p *FieldPlanner, f crdt.Field, base editBase) bool {
 	if !isRanked(p, f) || !pactPrevails(p, desiredRegister(p, f)) {
 		return false
 	}
+	// The edit is overruled if it is unknown what the user saw, or if the last read had no unsubscribe. Otherwise its base
+	// decides.
 	if shown := p.Shadow.Field(f).Observed.Tuple(); base.inDoubt || shown != nil && !prevails(p, f, shown) {
 		return true
 	}
@@ -87,6 +93,7 @@ func captureHiddenUnsubscribe(p *FieldPlanner, f crdt.Field, observed model.Tupl
 	if !b.Sends(f) || sh.Observed == "" {
 		return
 	}
+	// mark is the index of the history entry that was newest at the last read. The entries after it are new.
 	mark := 0
 	if p.Shadow.HistoryID != "" {
 		mark = indexOfMark(p.Rec.History, p.Shadow.HistoryID)

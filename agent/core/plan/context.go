@@ -14,6 +14,16 @@ import (
 
 // This file has the [Context] of a record, and the gate [Admit], which decides whether a local record may sync. It also has
 // [Origin], which keeps the content of one sync out of another sync when both have the same local record.
+//
+// Terms:
+//
+//   - "Sync" is the lasting agreement between systems, which one pact describes. [Origin] here is unrelated to a version's
+//     origin.
+//   - A sync "passes on" a value if the user lets another sync of the same local record send that value.
+//   - A fingerprint here is a short hash of a value or of an entry's key, and not an agent's fingerprint.
+//   - A follower is a ticket that only gets the status and comments of another shared record.
+//   - The provider is the side of a pact that serves the other side, its customer.
+//   - A paused link is kept, but nothing is sent or written through it.
 
 // Context names the record that the rules work on: its system and pact, what a read has returned, and its shadow. It lives for
 // one step.
@@ -42,7 +52,7 @@ type ReadInfo struct {
 	ClockAhead time.Duration
 	// ReadStartMillis is when the read started; 0 means now.
 	ReadStartMillis int64
-	// Attempts is how often the record's work item has failed before.
+	// Attempts is how often the record's queued read or create has failed before.
 	Attempts uint64
 	// Backfill is true if a backfill job has chosen the record.
 	Backfill bool
@@ -156,6 +166,7 @@ func (rc *Context) Claimant() crdt.Pact {
 
 // isClaimed reports whether another sync, which may have ended, keeps rc.Rec from entering this sync.
 func (rc *Context) isClaimed(c Claim) bool {
+	// An ended sync keeps a record out only if this sync neither has a link for it nor continues an earlier sync that had one.
 	isNewHere := rc.Shadow == nil && !c.Continues
 	hadOtherSync := rc.Origin.FormerOwner != "" || rc.Origin.InDoubt
 	return rc.Claimant() != "" || isNewHere && hadOtherSync
@@ -234,8 +245,10 @@ func Admit(rc *Context, c Claim) Admission {
 	a.Matches, a.Problem = rc.Sys.Binding.InScope(rc.Rec.Fields)
 	a.Matches = a.Matches && a.Problem == nil
 	selected := (a.Matches || rc.FollowsParent) && !c.Unselected
+	// KeepOutOfScope is the binding's setting that a linked record keeps syncing after it has stopped matching.
 	needsNoMatch := c.Exempt || rc.Shadow.IsFollower() || c.Linked && rc.Sys.KeepOutOfScope
 	inScope := selected || needsNoMatch
+	// Another pact's claim keeps a record only from entering. It does not end a link that the record already has.
 	belongsHere := c.Linked || c.Exempt || rc.Shadow.IsFollower()
 	switch {
 	case inScope && rc.IsRestricted():

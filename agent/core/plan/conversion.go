@@ -18,6 +18,15 @@ import (
 // This file helps "entente verify" with a local value that is not exactly the pact's value, although the field is synced. The
 // system may only have stored the value in its own form, such as a time without milliseconds, or the value may really differ.
 // explainValue is the entry point. The guide to "entente verify" lists the same conversions.
+//
+// Terms: f is a shared field, observed has its local values as just read, and r is the pact's version. The parts of a value are
+// the components of an address or of a list's items. A derived field is computed by an expression. A substitute is the nearest
+// value that a system allows, which it stores in place of the written value. The results are:
+//
+//   - Converted: the local value is the system's form of the pact's value.
+//   - Kept: the binding means the local value to differ.
+//   - Unsupported: the system cannot store the pact's value exactly.
+//   - Drifted: the values really differ.
 
 // explainValue returns why the local values observed do not convert to the value in r. The shadow claims that they represent that
 // value, so explainValue ignores the shadow's version and compares the values themselves.
@@ -29,12 +38,15 @@ func explainValue(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Regist
 	stored, unreadable := p.Sys.Binding.Get(f, observed)
 	stored = withUnmappedParts(p, f, stored, r)
 	column := isColumn(p, f)
+	// First the local value is converted to a pact value and compared. A shortened text counts as equal, except in a table's
+	// column.
 	if unreadable == nil && !isDerived(p, f) && (matches(p, f, val, stored) || !column && isShortened(p, f, val, observed)) {
 		return verified.Converted
 	}
 	if unreadable == nil && isSubstitute(p, f, stored, val) && p.Shadow.Field(f).Unshared == "" {
 		return verified.Converted
 	}
+	// Then the pact's value is converted to the local values that the agent would write, and those are compared.
 	writes, problem := put(p, f, val, p.Rec.Fields)
 	rules, _ := p.BindingOf(p.System).(model.LossyBinding)
 	switch {
@@ -63,7 +75,7 @@ func isColumn(p *FieldPlanner, f crdt.Field) bool {
 }
 
 // isShortened reports whether observed is the text full, cut off where it no longer fits into the system. A user may since have
-// edited the text, which moves the cut, or may have written below the mark that shows the cut.
+// edited the text, which moves the cut, or may have written below the notice that shows the cut (model.ShortenedMark).
 func isShortened(p *FieldPlanner, f crdt.Field, full value.Value, observed model.Tuple) bool {
 	truncater, ok := truncaterOf(p)
 	if !ok {
@@ -163,6 +175,7 @@ func isRounded(written, stored value.Value) bool {
 		return written.Kind() == value.KindMap && slices.Equal(written.Keys(), stored.Keys()) &&
 			!anyPart(written, stored, func(a, b value.Value) bool { return !a.Equal(b) && !isRounded(a, b) })
 	}
+	// unit is one in the last decimal place of the stored number, such as 0.01 for 1.23.
 	places, _ := y.FloatPrec()
 	unit := new(big.Rat).SetFrac(big.NewInt(1), new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(places)), nil))
 	return x.Abs(x.Sub(x, y)).Cmp(unit) < 0

@@ -16,10 +16,15 @@ import (
 // stock of 10, both end with 8.
 //
 // A counter's value is the sum of a baseline register and one share register per author. An agent adds each local change, or
-// delta, to its own share, and writes the sum to its system. The shadow has the local number up to which all deltas were emitted.
-// If that number is unknown, the field is held: a guess could count a delta twice.
+// delta, to its own share, and writes the sum to its system. The baseline sets the total, as at the first sync, and later deltas
+// add to it. The shadow has the local number up to which all deltas were emitted. If that number is unknown, the field is held: a
+// guess could count a delta twice.
 //
 // All amounts here are in the units of the registers; see pact.Scale. Only the binding converts a local number to those units.
+//
+// Terms: f is the counter's field, and observed has its local values as just read. The history is the system's own list of the
+// record's changes. A revision is the system's token for a state of the record, such as its time of last change. A safety stock
+// is an amount that the binding subtracts from the sum before it writes. The methods of the type counter implement [Kind].
 
 // CounterSum is the pact's state of a counter.
 type CounterSum struct {
@@ -76,19 +81,24 @@ func (c counter) capture(p *FieldPlanner, f crdt.Field) {
 		return // an empty number is not a delta; Update writes the sum
 	}
 	h, held := fieldHold(p, f)
+	// Nothing is sent until an operator has said what the number means.
 	if held && h.Code == model.CodeCounterAmbiguous {
 		return
 	}
+	// A delta counts from the shadow's number. That number may be missing, or come from a store that was restored from a backup.
 	if sh.Observed == "" || isCounterStale(p, f) {
 		c.initialSync(p, f, observed, val)
 		return
 	}
+	// Unlike isCounterStale, isStale is not about the agent's store. It means that the connector has flagged the change as an
+	// accident, as when a user saves a form that was opened before the agent's write, and so puts the old number back.
 	if isStale(p, f) && !sh.Observed.Equal(observed) {
-		// The system suspects that the change is no edit, so it is no delta. Update writes the sum.
+		// Nobody meant to change the number, so no delta is sent. Update writes the sum again.
 		setUnshared(p, f, observed, sh.Version, shadow.UnsharedStale)
 		return
 	}
 	change := CounterChange{Sends: b.Sends(f), Previous: numberOf(p, f, sh.Observed.Tuple()), Current: val.AsInt(), History: counterHistory(p, f)}
+	// A write that timed out may take effect late, and would then look like a user's delta.
 	for _, late := range p.Unconfirmed() {
 		if late.Updates(f) {
 			change.LateDeltas = append(change.LateDeltas, numberOf(p, f, late.Fields.Get(f).Writes)-numberOf(p, f, late.Fields.Get(f).Before))
@@ -113,8 +123,9 @@ func (c counter) capture(p *FieldPlanner, f crdt.Field) {
 	closeHoldIfReverted(p, f)
 }
 
-// isCounterStale reports whether the store was lost or restored since f was captured, and the
-// record may have changed.
+// isCounterStale reports whether the store was lost or restored since f was captured, and the record may have changed. The
+// shadow's number then no longer shows which deltas were emitted, because the store may have forgotten later ops and writes. The
+// number is still valid if the record has the revision that the shadow has.
 func isCounterStale(p *FieldPlanner, f crdt.Field) bool {
 	return p.Shadow.Generation < p.Self.Generation && !(p.Shadow.Fields.Has(f) && hasShadowRevision(p))
 }
@@ -134,7 +145,10 @@ func numberInHistory(p *FieldPlanner, f crdt.Field, v value.Value) int64 {
 func counterHistory(p *FieldPlanner, f crdt.Field) CounterHistory {
 	locals, mark := p.Locals(f), p.Shadow.HistoryID
 	if p.LastWrite.Updates(f) {
-		mark = p.LastWrite.Mark // the reads while the write was open have skipped f
+		// mark is a history mark: the ID of the newest history entry at an earlier read. The reads while the write was open have
+		// skipped f, so the shadow's history mark may be past changes of f that were never captured. The intent has the history
+		// mark of the read before the write.
+		mark = p.LastWrite.Mark
 	}
 	changes, complete := changesAfter(p, mark, locals)
 	h := CounterHistory{Complete: complete}
@@ -178,6 +192,7 @@ func emitCounterRegister(p *FieldPlanner, f, register crdt.Field, val value.Valu
 	}
 	setShadow(p, register, shadow.Field{Version: emitted})
 	setSynced(p, f, observed, emitted)
+	// The number now comes from a user's edit, and not from the agent's write.
 	editField(p, f).WroteMillis = 0
 	finishEdit(p, f)
 }
@@ -194,6 +209,12 @@ func (counter) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, 
 		return
 	}
 	sh, stale := p.Shadow.Fields.Get(f), isCounterStale(p, f)
+	// Released: an operator's release (a retry of the hold) clears the shadow's number, but keeps its version. At the first sync,
+	// the shadow has no version. A stale store may have a version without a release, so Decide checks Stale first.
+	//
+	// Unaccounted: after a restore, the local number may equal the sum only by chance. For example, a local sale was never
+	// emitted, and another site's sale was never written. That is suspected if the shadow still has a number, which a stale store
+	// cannot vouch for, or if the local number may lack the deltas of other agents.
 	facts := InitialCounter{
 		Policy: p.Sys.OnInitialSync, Sends: p.Sys.Binding.Sends(f),
 		HasSum: !c.Newest.IsZero(), Released: !sh.Version.ID.IsZero(),
@@ -233,7 +254,8 @@ func (counter) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 		Debounced: slices.Contains(p.pass.unsettled.Debounced, f),
 	}
 	if !c.Newest.IsZero() {
-		pending.Version = VersionNewer // the shadow's version does not identify a sum
+		// A sum has many registers, so the shadow's one version cannot show that it is current. The numbers are compared below.
+		pending.Version = VersionNewer
 	}
 	if pending.Decide() != PlanApply {
 		return w, false
@@ -254,7 +276,7 @@ func (counter) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	return admitWrite(p, f, observed, changed, c.Newest)
 }
 
-// confirm determines from which number later deltas count, after the write in.
+// confirm determines from which number later deltas count, after the write that the intent in describes.
 func (counter) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 	w := in.Fields.Get(f)
 	observed, complete := p.Observed(f)
@@ -263,7 +285,8 @@ func (counter) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 	}
 	facts := CounterReadBack{
 		Create: in.Kind == connectors.WriteCreate, Done: in.State == IntentDone,
-		// A coarse revision alone would not prove that nothing was written.
+		// The number is compared too, because a revision may be a timestamp in whole seconds or minutes. A write within the same
+		// second or minute then leaves the revision unchanged.
 		Untouched: in.Revision != "" && in.Revision == p.Rec.Revision && model.EqualTuple(observed, w.Before),
 	}
 	// Capture follows the history from the shadow's number, which is not w.Before if a user had emptied the field.
@@ -282,6 +305,7 @@ func (counter) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 			editField(p, f).WroteMillis = p.systemNow()
 		}
 	case CounterFromHistory:
+		// Capture follows the history from the shadow's number, so the shadow needs one.
 		if p.Shadow.Field(f).Observed == "" {
 			setSynced(p, f, w.Before, w.Version)
 		}
@@ -289,10 +313,12 @@ func (counter) confirm(p *FieldPlanner, f crdt.Field, in *Intent) {
 	closeIncomingHold(p, f)
 }
 
+// share sends the number of a newly shared record. The field has no shadow yet, so capture goes on to initialSync.
 func (c counter) share(p *FieldPlanner, f crdt.Field, _ model.Tuple) {
 	c.capture(p, f)
 }
 
+// create returns the write that gives a new copy the pact's sum. A create never waits for a counter.
 func (counter) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 	c, problem := sumOf(p, f)
 	if problem != nil || c.Newest.IsZero() {
@@ -309,7 +335,9 @@ func (counter) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple)
 	revertToPactValue(p, f, observed)
 }
 
-// addSeen adds the counter's registers if the local number equaled their sum.
+// addSeen serves the delete of a record. A delete lists the versions that the user had seen, so that an edit which the user had
+// not seen counts as concurrent with the delete; see [SeenVersions]. If the last local number equaled the sum, the user has seen
+// the baseline and all shares, and addSeen adds them to seen. Otherwise it is unknown which of them the number included.
 func (counter) addSeen(p *FieldPlanner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
 	c, problem := sumOf(p, f)
 	if problem != nil || !c.Newest.IsZero() && !showsSum(p, f, c.Sum, p.Shadow.Field(f).Observed.Tuple()) {
@@ -320,6 +348,7 @@ func (counter) addSeen(p *FieldPlanner, f crdt.Field, seen map[crdt.Field]crdt.B
 	}
 }
 
+// agrees reports whether the local number shows the pact's sum, or the counter is empty both here and in the pact.
 func (counter) agrees(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	c, problem := sumOf(p, f)
 	return problem == nil && (showsSum(p, f, c.Sum, observed) || c.Newest.IsZero() && isEmpty(observed))
@@ -343,6 +372,8 @@ func lags(p *FieldPlanner, f crdt.Field, c *CounterSum, observed model.Tuple) bo
 		was, known := p.ShadowDigest().Field(f)
 		return known && !was.HasValues(shadow.ValuesOf(observed))
 	}
+	// unwritten becomes all that other agents have contributed, minus all that this agent has written: the number with which it
+	// created the record, and its later changes.
 	if !p.IsOwnAuthor(c.BaselineRegister.Op.Author) {
 		unwritten += c.Baseline.Total
 	}
@@ -363,16 +394,19 @@ func showsSum(p *FieldPlanner, f crdt.Field, sum int64, local model.Tuple) bool 
 	return needsNoWrite(p, f, value.Int(sum), local)
 }
 
-// HoldAmbiguousCounter holds a number until an operator confirms or discards it. If the field's shadow has no version, it gets
-// the given version.
+// HoldAmbiguousCounter holds a number until an operator confirms or discards it.
+//
+// If the field's shadow has no version yet, it gets the given version, which may be zero. The version matters after the
+// operator's release, which clears the shadow's number. Only by the remaining version can initialSync tell that release from a
+// first sync, and make the local number the new total.
 func HoldAmbiguousCounter(p *FieldPlanner, f crdt.Field, version crdt.OpID) {
 	sh := editField(p, f)
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
 	holdLocalEdit(p, f, model.CodeCounterAmbiguous, AmbiguousCounter, false)
 }
 
-// ReportNegative keeps a hold open while a counter that the pact declares non-negative is below
-// zero. The hold is on a part of the field that has no register, so it alerts but blocks nothing.
+// ReportNegative keeps a hold open while a counter that the pact declares non-negative is below zero. The hold is stored under a
+// made-up name, such as "stock/negative". No register has that name, so the hold alerts but blocks nothing.
 func ReportNegative(p *FieldPlanner) {
 	p = newPass(p)
 	for i := range p.Pact.Fields {

@@ -13,6 +13,14 @@ import (
 // This file keeps what the agent needs to apply a conflict policy to an edit that may lose later. It stores the agent's newest
 // edit of each field with such a policy. For the policy "merge", it also stores the values that the edit descends from, so that
 // findCommonAncestor can find the base of a three-way merge.
+//
+// Terms:
+//
+//   - A conflict policy says what follows when an edit loses: prefer one site, merge the edits, or ask an operator.
+//   - A three-way merge combines two edits by comparing each with their common ancestor, the value that both started from.
+//   - An op's base has two parts. Pred, the predecessor, is the op that was edited. Origin is the feed position up to which the
+//     author had seen the field.
+//   - A pending op is still in the outbox.
 
 // DefendedEdit is the local edit to which a field's conflict policy applies if the edit loses. It is the agent's newest edit of
 // the field, or the op that the policy has since emitted in place of that edit. An older edit that lost stays a conflict. A field
@@ -82,6 +90,7 @@ func (c *DefendedEdit) addAncestor(ancestor Ancestor) {
 		return n
 	}
 	for len(c.Ancestors) > maxAncestors || len(c.Ancestors) > 1 && size() > maxAncestorBytes {
+		// Of only two ancestors, the older is dropped.
 		at := min(1, len(c.Ancestors)-2)
 		c.Ancestors = slices.Delete(c.Ancestors, at, at+1)
 	}
@@ -125,6 +134,7 @@ func findCommonAncestor(p *FieldPlanner, c *DefendedEdit, loser *crdt.Op, r *Reg
 		if slices.Contains(preds, ancestor.ID) {
 			return ancestor.Value, true
 		}
+		// The author of r had not seen this ancestor, so the search goes on with an older ancestor.
 		if !p.Feed.Lineage.Covers(r.Op.Base.Origin, ancestor.Origin) {
 			harmless = append(harmless, ancestor.ID)
 			continue
@@ -133,7 +143,8 @@ func findCommonAncestor(p *FieldPlanner, c *DefendedEdit, loser *crdt.Op, r *Reg
 		if bothContinue && !r.Op.Base.Pred.IsZero() && !p.IsOwnAuthor(r.Op.Author) {
 			return ancestor.Value, true
 		}
-		// A version may have lost a conflict between ancestor and r.
+		// A version may have lost a conflict between ancestor and r. Offsets of different epochs cannot be compared, so a
+		// conflict from another epoch counts as later.
 		conflicted := slices.ContainsFunc(conflictsOf(p, r.Op.Key.Field), func(other Conflict) bool {
 			isLater := other.Origin.Epoch != ancestor.Origin.Epoch || other.Origin.Offset > ancestor.Origin.Offset
 			return isLater && other.Winner.ID != ancestor.ID && !slices.Contains(harmless, other.Winner.ID)
@@ -162,7 +173,8 @@ func predecessorsOf(p *FieldPlanner, r *Register) []crdt.OpID {
 	return preds
 }
 
-// seenByWinner reports whether cur, the op that won the conflict, was based on the version in c.Restates.
+// seenByWinner reports whether cur, the op that won the conflict, was based on the version in c.Restates. Either cur is a direct
+// edit of that version, or its author had read the feed up to that version.
 func (c *DefendedEdit) seenByWinner(conflict *Conflict, cur *Register) bool {
 	base := cur.Op.Base
 	return base.Pred == c.Restates.Pred ||
@@ -201,10 +213,12 @@ func rebaseEdit(p *FieldPlanner, field *pact.Field, val value.Value, base shadow
 func findUnwrittenMerge(p *FieldPlanner, f crdt.Field) *Register {
 	written := p.Shadow.Field(f).Version
 	defended := defendedEdit(p, f)
+	// The system already has the defended op, or that op is a plain edit, which neither merges nor repeats another version.
 	if defended.Op == written.ID || defended.Merges == 0 && defended.Restates.Pred.IsZero() {
 		return noRegister
 	}
 	r := findOp(p, f, defended.Op)
+	// The op must be newer than the shadow's version. An op that only repeats another version must also be based on the shadow's.
 	if r.Op.Stamp <= written.Stamp || defended.Merges == 0 && r.Op.Base.Pred != written.ID {
 		return noRegister
 	}

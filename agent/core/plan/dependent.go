@@ -9,6 +9,9 @@ import (
 // maps the field, and also writes a constant to it along with that status. Systems accept such a field only together with the
 // status, and set the field themselves if they ignore the written value. Neither the constant nor the system's choice may replace
 // the value that a partner has chosen.
+//
+// Terms: a workflow may reach a status only through several transitions, each of which is a write. An intermediate transition is
+// any but the last. "Writes" are local fields with the values that the agent is about to set.
 
 // statusOf returns the status on which f depends, or "".
 func statusOf(p *FieldPlanner, f crdt.Field) crdt.Field {
@@ -28,6 +31,7 @@ func awaitsStatus(p *FieldPlanner, f crdt.Field, planned *FieldWrites) bool {
 // withDependents returns the writes of a status, in which the constant for each dependent field is replaced with the pact's value
 // of that field. The constant stays if the pact has no value.
 func withDependents(p *FieldPlanner, status crdt.Field, writes model.Tuple) model.Tuple {
+	// The status is written alone, so there is no constant to replace.
 	if len(writes) < 2 {
 		return writes
 	}

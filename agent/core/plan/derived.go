@@ -14,6 +14,9 @@ import (
 // expression may read other fields and other records, so the local value can become outdated without a new version of the field's
 // register. The field's shadow therefore has a digest of the last result. When the result changes, refreshDerived clears the
 // shadow's version, and the usual rules then write the field.
+//
+// Terms: f is a shared field, and desiredRegister returns the version of f that the systems should have. A record's lifecycle is
+// the register that says whether the record is live or deleted. Every shared record has one.
 
 func isDerived(p *FieldPlanner, f crdt.Field) bool {
 	_, ok := p.Sys.Derived[f]
@@ -53,19 +56,22 @@ func refreshDerived(p *FieldPlanner, f crdt.Field) {
 	writes, problem := put(p, f, r.Value, nil)
 	result := writes.Digest()
 	if problem != nil {
+		// A failure counts as a result too, so that the field is tried again when the outcome changes.
 		result = problem.Code
 	}
 	switch isFirst := sh.Derived == ""; {
 	case result == sh.Derived:
 		return
 	case slices.ContainsFunc(formerNames(p, writes), func(former model.Tuple) bool { return former.Digest() == sh.Derived }):
-		// The result is the same value under a new name, so the version stays.
+		// The result is the same value under a new name, as after an administrator has renamed a status, so the version stays.
 	case isFirst && sh.Unshared == shadow.UnsharedOneWay:
 		// A user has edited the value that the create wrote, and that edit stays.
 	case isFirst && problem == nil && isEmpty(writes) && desiredRegister(p, f).IsZero():
 		// The first result is empty. It counts as written, so that it does not clear the system's default.
 		sh.Version = p.VersionOf(&r.Register)
 	default:
+		// Without a version, the field is written again. The workflow steps toward the old result, and any hold about converting
+		// that result, no longer apply.
 		if sh.Version, sh.Transition = (shadow.Version{}), nil; !isFirst {
 			closeMappingHold(p, f)
 		}

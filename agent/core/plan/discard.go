@@ -9,6 +9,10 @@ import (
 
 // This file gives up local values in favor of the pact's values. That happens when an operator skips a held edit, when a system
 // was restored from a backup, and when a user has edited a field that is only meant to show the pact's value.
+//
+// Terms: f is a shared field, and observed has its local values as just read. The open write is the record's intent. The shadow's
+// Unshared says why a local value was not sent. If it is set, the agent keeps the value when it overwrites it, so that an
+// operator can restore it. The discardLocal methods implement [Kind].
 
 // DiscardSkippedEdits handles the held edits that an operator has skipped. It copies them into the shadow, so that they are not
 // emitted and incoming writes resume. It runs after [Capture], so an edit that has become valid is still sent. open is the
@@ -24,6 +28,8 @@ func DiscardSkippedEdits(p *FieldPlanner, open *Intent) {
 		if !isSkippedEdit || !complete || emitSkippedUnsubscribe(p, f, observed) {
 			continue
 		}
+		// An edit that the brake has stopped, or a value of unknown source, is overwritten with the pact's value. Any other
+		// skipped edit stays in the system until the pact has a newer version.
 		if h.Code == model.BrakeChangeOut.Code() || h.Code == model.CodeUnrecognized {
 			revertToPactValue(p, f, observed)
 		} else {
@@ -59,6 +65,7 @@ func (element) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple)
 		if val, problem := p.Sys.Binding.Get(f, observed); problem != nil || val.IsNull() || !sendsField(p, f) {
 			return
 		}
+		// Only a version can be written to the system, so the element gets a version that says that it is absent.
 		emitFieldOp(p, f, crdt.Absent(), editBase{}, EditTime{Class: crdt.EvidencePoll})
 	}
 	revertToPactValue(p, f, observed)
@@ -68,6 +75,7 @@ func (element) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple)
 // brake, so that it overwrites the discarded local value.
 func revertToPactValue(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	next := shadow.Field{Observed: shadow.ValuesOf(observed), Unshared: shadow.UnsharedDiscarded}
+	// The shadow already has these values, so its reason for them, if any, stays.
 	if old := p.Shadow.Fields.Get(f); old.Observed == next.Observed {
 		next.Unshared = old.Unshared
 	}
@@ -95,6 +103,7 @@ func awaitsClearing(p *FieldPlanner, f crdt.Field) bool {
 func planClearing(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	observed, complete := p.Observed(f)
 	h, held := fieldHold(p, f)
+	// Clearing needs the field's values from a real read, and not from the shadow.
 	if !complete || p.pass.fromShadow || held && blocksVersion(p, &h, crdt.OpID{}) {
 		return w, false
 	}

@@ -12,7 +12,9 @@
 //	Update             Which fields need the pact's values?
 //
 // [Share] plans the first ops of a local record, and [Create] plans the first write of a copy. [Compare] explains how a record
-// differs from the pact, for "entente verify". A [Kind] has the rules that differ between scalars, set elements, counters and consent.
+// differs from the pact, for "entente verify". A [Kind] has the rules that differ between scalars, set elements, counters and
+// consent. A scalar is a field with one register. A consent is a field such as a newsletter subscription, in which an unsubscribe
+// wins over concurrent edits.
 //
 // Two translations let the same rules handle more types of fields. [ExpandSets] presents each element of a set, such as one label, as a
 // field of its own. It also translates each reference, such as a parent, between a shared record's ID and a local key.
@@ -25,9 +27,9 @@
 //
 // # History
 //
-// Many systems keep a history of each record's changes. The files history*.go read from it when a field was edited, and
-// what happened around one of the agent's writes. There, a mark is the ID of the newest history entry at an earlier read, so the
-// entries after the mark are new.
+// Many systems keep a history of each record's changes. The files history*.go read from it when a field was edited, and what
+// happened around one of the agent's writes. A history mark is the ID of the newest history entry at an earlier read, so the
+// entries after it are new. The code calls it "mark", but it is unrelated to the glossary's mark.
 //
 // A reaction is a change that a system's automation makes because of the agent's own write, such as
 // reopening a ticket that gets a comment. [FollowsOwnWrite] recognizes a reaction from the history alone.

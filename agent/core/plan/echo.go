@@ -11,6 +11,10 @@ import (
 
 // This file uses a record's history to tell who has changed a field. An echo of the agent's own write must not be sent, although
 // the value differs from the shadow. A value that a user has changed and set back is sent, although it equals the shadow.
+//
+// Terms: the history is the system's own list of a record's changes, and Actor.Self marks the changes by the agent's account. f
+// is a shared field, locals names the local fields that it is mapped to, and observed has their values as just read. An
+// automation is a rule or bot of the system.
 
 // Echo describes the history entry that set a field to its current value.
 type Echo struct {
@@ -39,6 +43,8 @@ func isEchoOfOwnWrite(p *FieldPlanner, f crdt.Field, sh shadow.Field, observed m
 	if !p.HasHistory(locals) || sh.Observed == "" && sh.Version.ID.IsZero() {
 		return false
 	}
+	// It is no echo if the change is an edit that waits until it stops changing (a debounce), if an operator has accepted the
+	// values of a restored system as edits, or if a rule has stored another value than the agent wrote.
 	if sh.Debounce != nil || p.RestoreAccepted || slices.Contains(p.pass.replaced, f) {
 		return false // the change began as an edit
 	}
@@ -49,7 +55,8 @@ func isEchoOfOwnWrite(p *FieldPlanner, f crdt.Field, sh shadow.Field, observed m
 	if !ok || !last.New.Equal(observed.Get(last.Field)) {
 		return false
 	}
-	// Attribute has checked the authors of only the new changes. If an older change differs from the shadow, it is a held edit.
+	// A person may use the agent's account too. Attribute tells such changes from the agent's writes, but only among the new
+	// changes. If an older change differs from the shadow, it is a held edit.
 	isNew := len(ownAccountChanges(p, last.Field)) > 0
 	echo := Echo{
 		ByAgent: last.Actor.Self && isNew && !siblingMayHaveWritten(p, f, observed), ByAutomation: last.Actor.Automation, Written: sh.WroteMillis > 0,
@@ -87,6 +94,8 @@ func changedByUser(p *FieldPlanner, locals []string) bool {
 func editedBack(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
 	changes, complete := newChanges(p, locals)
+	// The test needs a history without gaps since an earlier read that the store still knows. A field that the agent has just
+	// written is left to Confirm.
 	if !complete || p.Shadow.Updated == 0 || p.IsRebuilding() || isWriting(p.LastWrite, f) || !sh.Observed.Equal(observed) {
 		return false
 	}
@@ -102,6 +111,7 @@ func captureEditBack(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	c := inspectChange(p, f, observed)
 	// A local value may stand for several pact values, or for no pact value. Sending it again would then change the pact's value.
 	inexact := c.OwnPerson || p.Shadow.Field(f).Person == shadow.PersonFallback || len(meaningsOf(p, f, observed)) > 1
+	// If another version of the pact has this very value, the field only adopts that version.
 	equalsOtherVersion := c.EqualsPact && c.want.Op.ID() != p.Shadow.Field(f).Version.ID
 	if !c.Sends || c.Unmappable || inexact || equalsOtherVersion {
 		captureValue(p, f, observed)
@@ -110,8 +120,9 @@ func captureEditBack(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	checkAndEmitEdit(p, f, observed, &c)
 }
 
-// isStale reports whether the binding receives f, and the system suspects that the last change of a local field of f is no edit.
-// For example, a user has saved a form that was opened before the agent's write; see connectors.Record.Stale.
+// isStale reports whether the binding receives f, and the connector has flagged the last change of a local field of f as an
+// accident. This is unrelated to a stale store. For example, a user has saved a form that was opened before the agent's write;
+// see connectors.Record.Stale.
 func isStale(p *FieldPlanner, f crdt.Field) bool {
 	b := p.Sys.Binding
 	if len(p.Rec.Stale) == 0 || !b.Receives(f) {

@@ -13,6 +13,10 @@ import (
 // This file computes the correlation keys of a pact that has ended. A copy keeps the correlation key of the sync that has created
 // it. The key depends on the agent's secret seed and on the ID of that pact, and both outlast the store. So the key still proves
 // which record is the copy's original.
+//
+// The seed is a secret of the agent from which it derives its record IDs and keys. A record's ID derives from the original's
+// local key, and the copy's correlation key is that ID, encrypted as one AES block. The functions here repeat the derivations in
+// env.go, with the ended pact's name and ID.
 
 // endedCipher returns the cipher that turned record IDs into correlation keys in an ended pact.
 func endedCipher(e *Env, ended *model.EndedPact, record crdt.Type) cipher.Block {
@@ -27,7 +31,8 @@ func (e *Env) EndedCorrelation(ended *model.EndedPact, p *pact.Pact, system stri
 	return id.String()
 }
 
-// EndedCorrelatedID is like [Env.CorrelatedID] for an ended pact with the record type of p. The result is zero for a malformed key.
+// EndedCorrelatedID returns the record ID that a correlation key stood for in an ended pact with the record type of p. The result
+// is zero for a malformed key.
 func (e *Env) EndedCorrelatedID(ended *model.EndedPact, p *pact.Pact, key string) crdt.RecordID {
 	id, err := crdt.ParseRecordID(key)
 	if err != nil {

@@ -24,6 +24,9 @@ import (
 
 // This file has [Env], with the agent's identity and the lookups in its configuration. It also derives record IDs and correlation
 // keys from the agent's secret seed, so that they are the same after a restart or a lost store.
+//
+// Terms: a step is the handling of one event in one transaction. A pact may have several record types, and its view is the part
+// for one type. To erase a record is to remove its data at all sites for good. A reference is a field that names another record.
 
 // Env is what a step knows without the store: the configuration, the time and the agent's identity. It is not safe for
 // concurrent use.
@@ -149,6 +152,7 @@ func (e *Env) SystemsFor(name crdt.Pact, typ crdt.Type) []string {
 	if p == nil || len(p.Related) == 0 {
 		return e.SystemsOf(name)
 	}
+	// The type of a child record is its parent's type, a dot and a further name.
 	parent, _, _ := strings.Cut(string(typ), ".")
 	if c, record := &e.typed, cmp.Or(crdt.Type(parent), p.Record); c.pact != name || c.record != record {
 		c.pact, c.record, c.systems = name, record, nil
@@ -240,8 +244,8 @@ func deriveForPact(e *Env, purpose string, name crdt.Pact, parts ...string) []by
 	return e.DeriveFromSeed(purpose, append(append(make([]string, 0, 6), string(name), string(id[:])), parts...)...)
 }
 
-// NaturalID returns [crdt.IDKey.NaturalID] for a record of type p.Record. values must not be modified
-// afterward.
+// NaturalID returns the record ID that follows from the values of a natural key, for a record of type p.Record. It is a hash
+// under the pact's ID key, so every site gets the same ID; see [crdt.IDKey.NaturalID]. values must not be modified afterward.
 func (e *Env) NaturalID(p *pact.Pact, values []value.Value) crdt.RecordID {
 	if c := &e.ids; c.pact != p || !slices.EqualFunc(c.values, values, value.Value.Equal) {
 		if c.pact != p {
@@ -335,7 +339,8 @@ func correlationCipher(e *Env, p *pact.Pact) cipher.Block {
 // MaxFreshAge is the age up to which a record from the feed counts as fresh.
 const MaxFreshAge = time.Hour
 
-// IsFresh reports whether a shared record goes ahead of a backlog, given the stamp of its lifecycle register.
+// IsFresh reports whether a shared record is queued ahead of bulk work such as a backfill, so that a new ticket does not wait.
+// life is the stamp of its lifecycle register. Stamps are on the hub's clock, so the agent's time is converted.
 func (e *Env) IsFresh(life crdt.Stamp) bool {
 	return e.Now-e.Self.AheadMillis-life.Millis() < MaxFreshAge.Milliseconds()
 }

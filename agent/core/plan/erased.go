@@ -7,6 +7,9 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// To erase a record is to remove its data at all sites for good, on an operator's request or automatically after a set time. The
+// local records that were linked to it are its copies. This file describes such a copy. Package erasure has the rules.
+
 // ErasedCopy describes a local record whose shared record was erased. The agent deletes such a copy, or asks an operator to
 // delete it.
 type ErasedCopy struct {
@@ -63,5 +66,6 @@ func (c *ErasedCopy) IsReplacedBy(e *Env, rc *Context) bool {
 		// The agent's create was in flight during the erasure, so this record is the copy itself.
 		return false
 	}
+	// A new record has another time of creation than the copy had, and was created after the erasure.
 	return created != c.CreatedMillis && CreatedAfter(e, rc, &c.Tombstones[0])
 }

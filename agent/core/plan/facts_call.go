@@ -6,6 +6,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// Terms: a lookup searches a system for the correlation key of a create, to find out whether the create has happened. A listing
+// is a system's list of its changed records. A work item is the queued read or create of a record. A reference or foreign key is
+// a field that names another record, its target. To erase a record is to remove its data at all sites for good.
+
 // CallFacts describes the record of a call to a system that has ended: a write, a lookup, or a read that has failed.
 type CallFacts struct {
 	// Write is the write that has ended, or nil.
@@ -30,11 +34,12 @@ type CallFacts struct {
 	IsTarget bool
 	// MergedInto is the shared record of the ticket that the system says this ticket was merged into. It is zero if that ticket has no link.
 	MergedInto crdt.RecordID
-	// Replacement is as in [LocalDeletion], for a linked record that the system no longer finds.
+	// Replacement is set if the system no longer finds the linked record, but has an unlinked record in scope with the same
+	// natural key. It is the key of that record; see [LocalDeletion].
 	Replacement connectors.Key
 	// Copy is set if the record is the copy of an erased record.
 	Copy *ErasedCopy
-	// Duplicate is set if a late create has made the record.
+	// Duplicate is set if the record is a second copy, made by a create that timed out and took effect after its retry.
 	Duplicate *Duplicate
 	// Found lists the local records that a lookup has returned.
 	Found []FoundRecord

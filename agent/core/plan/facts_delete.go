@@ -12,7 +12,8 @@ type LocalDeletion struct {
 	Replacement connectors.Key
 	// Sends is true if the pact and the binding let the deletion reach the other systems.
 	Sends bool
-	// Listed is true if the agent has read a listing that is recent enough to show the record under another key, had it moved.
+	// Listed is true if the agent has read a listing (the system's list of changed records) that is recent enough to show the
+	// record under another key, had it moved.
 	Listed bool
 }
 
@@ -22,7 +23,8 @@ type RemoteDeletion struct {
 	// Claimed lists the row's unique constraints whose values a waiting create needs. For example, a customer was deleted and a
 	// new customer has the same e-mail address.
 	Claimed [][]crdt.Field
-	// DeadTargets lists the row's foreign keys whose targets are deleted too. Two such rows can block each other's delete.
+	// DeadTargets lists the row's foreign keys whose targets, the rows that they name, are deleted too. Two such rows can block
+	// each other's delete.
 	DeadTargets []crdt.Field
 }
 

@@ -13,10 +13,11 @@ import (
 type EntryFacts struct {
 	// Links says which local entry is which child.
 	Links shadow.Entries
-	// Former is the link that the record had in an earlier sync. It lists the comments that were copied then.
+	// Former is the link that the record had in an earlier sync. That sync has ended. The link lists the comments that were
+	// copied then, so that they are not copied again.
 	Former shadow.Former
-	// Children lists the shared entries by their parent. The parents are the record itself, the record that it follows, and the
-	// records in Merged.
+	// Children lists the shared entries by their parent. The parents are the record itself, the record that it follows (if it
+	// only gets the status and comments of another shared record), and the records in Merged.
 	Children map[crdt.RecordID][]crdt.RecordID
 	// Merged lists the shared records whose tickets a user has merged into this ticket. It receives their new comments.
 	Merged []crdt.RecordID
@@ -37,7 +38,8 @@ type EntryFacts struct {
 	Overflows shadow.SortedMap[crdt.Field, Overflow]
 }
 
-// Overflow is the result of model.LongTextBinding.Overflow for one version of a field.
+// Overflow is the result of model.LongTextBinding.Overflow for one version of a field: the part of a long text that does not fit
+// into the system's field.
 type Overflow struct {
 	Version   crdt.OpID
 	Text      string

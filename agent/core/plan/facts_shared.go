@@ -7,6 +7,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// Terms: "sync" is the lasting agreement between systems. A former link is the link that a record had in an earlier sync, which
+// has ended. A listing is a system's list of its changed records, as a poll returns it. An open create is a create whose outcome
+// the agent is still waiting for. The target of a reference or foreign key is the record that it names.
+
 // SharedFacts describes a shared record that has no local record in this system. The Create stage decides from it whether to create
 // a copy, to wait, or to leave the record to be linked with an existing local record.
 type SharedFacts struct {
@@ -73,5 +77,6 @@ type Placement struct {
 	Contested bool
 }
 
-// IsLeftOut reports whether the system is not meant to get the record.
+// IsLeftOut reports whether the system is not meant to get the record. Either the binding declines the record, or the record
+// belongs in another project of the binding. Those are the two lowest levels of Interest.
 func (p *Placement) IsLeftOut() bool { return p.Problem == nil && p.Interest <= model.Elsewhere }

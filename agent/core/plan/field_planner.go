@@ -13,6 +13,19 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file has the input of the rules for fields, and the helpers by which they read registers and change the shadow.
+//
+// Terms:
+//
+//   - f is a shared field, and observed has its local values as just read. A scalar is a field with one register.
+//   - A derived field is computed by an expression. A counter is the sum of a baseline register and one share per author.
+//   - The loop detector finds rules in two systems that keep answering each other's changes.
+//   - A debounced edit waits until the value has stopped changing. A revert writes the shadow's values over an automation's
+//     change.
+//   - A path of transitions is the workflow steps that the agent has taken toward a status.
+//   - A field's person state says whether its local person is the pact's person, or only this site's own.
+//   - A row's past values are its fields' last values. They show which changes a restored database has missed.
+
 // FieldPlanner is the input of the rules for fields: scalars, sets, counters and references.
 type FieldPlanner struct {
 	*Planner
@@ -74,7 +87,8 @@ type pass struct {
 	unsettled Unsettled
 	// backdated has the edit time of each change that an automation has made in reaction to the agent's write.
 	backdated map[crdt.Field]time.Time
-	// outsideMassEdit is true if a table's guard is stopping a mass edit, but the edits of this read are not part of it.
+	// outsideMassEdit is true if a table's brake is stopping a mass edit, such as an UPDATE without a WHERE clause, but the edits
+	// of this read are not part of it.
 	outsideMassEdit bool
 	// rowLoop is the loop detector's decision for the whole row. It is "" until the first edit; see stopIfRowLoops.
 	rowLoop loopAction
@@ -170,6 +184,7 @@ func findOp(p *FieldPlanner, f crdt.Field, id crdt.OpID) *Register {
 // copiedAt reports whether the agent has added the local entry e as the copy of a shared entry, such as a partner's comment. If
 // so, it also returns the stamp of the shared entry's lifecycle.
 func copiedAt(p *FieldPlanner, rule model.CollectionRule, e *connectors.Entry) (_ crdt.Stamp, copied bool) {
+	// The entry's link decides. An entry without a link yet is a copy if it has a correlation key.
 	child, copied := p.CorrelatedID(p.Pact, e.Correlation)
 	if link, linked := p.EntryLinks.At(rule.Collection(), e.Key); linked {
 		child, copied = link.Child, !link.CreatedHere
@@ -210,6 +225,7 @@ func setSynced(p *FieldPlanner, f crdt.Field, observed model.Tuple, version shad
 		sh.Transition, sh.Person, sh.PartnerHasOwn = nil, shadow.PersonShared, false
 	}
 	values := shadow.ValuesOf(observed)
+	// Unshared is the reason why the old values were not sent. It does not apply to other values or another version.
 	if values != sh.Observed || version.ID != sh.Version.ID {
 		sh.Unshared = ""
 	}

@@ -74,6 +74,7 @@ func (followerRule) Sends(connectors.Entry) (bool, *model.Problem) { return fals
 // its own.
 func (rc *Context) AliasOf(child crdt.RecordID) crdt.RecordID {
 	if rc.Shadow.IsFollower() {
+		// XOR with the follower's own ID gives each follower another alias, and undoes itself.
 		subtle.XORBytes(child[:], child[:], rc.Shadow.ID[:])
 	}
 	return child

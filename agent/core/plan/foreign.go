@@ -18,6 +18,10 @@ import (
 // written a ticket's description, and the ticket is also shared with a supplier. Unless the user lets the first sync pass its
 // changes on, the description is "foreign" in the second sync, and is not sent. [Origin] has the values that other syncs have
 // written. For a link that has ended, it has only their fingerprints.
+//
+// Terms: a fingerprint here is a short hash of a local field's name and value, and not an agent's fingerprint. The rule for a
+// shared field f is the part of the binding that maps f to local fields. In a set, such as a ticket's labels, an element is a
+// register of the pact, and an item is a string in the local list. A consent is a field such as a newsletter subscription.
 
 // foreignFields returns the fields and set elements that have a foreign local value. The inputs of an expression count as local
 // values too. A consent is never foreign, because an unsubscribe must reach every system.
@@ -46,6 +50,8 @@ func isForeignInput(rc *Context, f crdt.Field, name string) bool {
 		// The field was empty before too, like the empty resolution that is written along with an open status.
 		return false
 	}
+	// The input is foreign if it is a collection, such as the comments, to which another sync may have added, if it has another
+	// sync's value, or if it is a list with another sync's item.
 	return slices.Contains(o.Entries, name) || o.HasValue(name, v) || slices.ContainsFunc(model.TextsOf(v), o.hasItem)
 }
 

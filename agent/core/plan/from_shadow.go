@@ -11,6 +11,10 @@ import (
 
 // This file plans an update without reading the record first, which saves a table one read for each changed row. The shadow
 // stands in for the read. If the row has changed meanwhile, the write fails, because it is conditional on the shadow's revision.
+//
+// Terms: a revision is the system's token for a state of the record, and a conditional write fails unless the record still has
+// that revision. A field is outdated if its shadow lacks the pact's version. A scalar is a field with one register. If the result
+// is empty, the agent reads the record and plans as usual.
 
 // maxFromShadowBytes limits the old and new values of an update that is planned without a read. If a record is too large for a
 // transaction, only the step of a read can put it on hold. In any other step, such a record would stop the agent.
@@ -22,6 +26,8 @@ func UpdateFromShadow(p *FieldPlanner) FieldWrites {
 	p = newPass(p)
 	p.pass.fromShadow = true
 	p.Rec = &connectors.Record{Key: p.Shadow.Key, Revision: p.Shadow.Revision, Fields: map[string]value.Value{}}
+	// A field that an expression computes can be outdated without a new version, so the shadow cannot show whether it needs a
+	// write.
 	if len(p.Sys.Derived) > 0 {
 		return FieldWrites{}
 	}
@@ -66,6 +72,7 @@ func listOutdated(p *FieldPlanner) (outdated []crdt.Field) {
 			continue
 		}
 		size += len(sh.Observed) + want.Op.EnvelopeBytes()
+		// A read is needed if the shadow has no values, or if a local edit is waiting until it stops changing (a debounce).
 		if sh.Observed == "" || sh.Debounce != nil || size > maxFromShadowBytes || !isSelfContained(p, f) {
 			return nil
 		}

@@ -12,11 +12,14 @@ import (
 )
 
 // This file reads the change history of a local record, as Jira and ServiceNow keep it. It finds when a field was edited, and
-// what happened to a field around the agent's write. A mark, here, is the ID of the newest history entry at some earlier read. A
-// parameter named locals lists the local fields that one shared field is mapped to.
+// what happened to a field around the agent's write. "Mark" here is a history mark, and not the glossary's mark: the ID of the
+// newest history entry at some earlier read. A parameter named locals lists the local fields that one shared field is mapped to.
+//
+// The parameter observed has the values of those local fields as just read. An entry's actor is who made the change: the agent's
+// account (Actor.Self), an automation (a rule or bot of the system), or a user.
 
-// MinClockCorrection is the smallest clock offset that changes the time of an entry.
-// Offsets are estimated from Date headers, so a smaller one is noise.
+// MinClockCorrection is the smallest clock offset that changes the time of an entry. Offsets are estimated from the Date headers
+// of HTTP responses, so a smaller one is noise.
 const MinClockCorrection = 2 * time.Second
 
 // EditTime is when an edit was made, on the system's clock.
@@ -98,7 +101,7 @@ func indexOfMark(changes []connectors.Change, mark string) int {
 }
 
 // Continues reports whether a record's history has the entry mark, and a later entry too. The later entry does not count if it is
-// newer than the record's fields, as in a read that is partly stale.
+// newer than the record's fields, as when the system has returned outdated fields with a current history.
 func Continues(rec *connectors.Record, mark string) bool {
 	at := indexOfMark(rec.History, mark)
 	return at >= 0 && slices.ContainsFunc(rec.History[at+1:], func(c connectors.Change) bool {
@@ -124,12 +127,14 @@ func TraceWrite(p *FieldPlanner, changes []connectors.Change, mark string, local
 		}
 		switch {
 		case h.Actor.Self:
+			// One write may change several local fields, and the history then has an entry for each, all with the same time.
 			if (!t.Wrote || h.At.Equal(t.At)) && !slices.Contains(written, h.Field) {
 				// Only the first change of each local field shows what the write replaced. An automation may change the field
 				// again.
 				observed.Set(h.Field, h.Old)
 				written = append(written, h.Field)
 			}
+			// This change has replaced any edit that followed an earlier change by the agent.
 			t.Wrote, t.At, t.EditedAfter = true, h.At, false
 		case h.Actor.Automation:
 			automated = automated || !t.Wrote // an automation acted before the write
@@ -142,6 +147,7 @@ func TraceWrite(p *FieldPlanner, changes []connectors.Change, mark string, local
 	}
 	// A value that an automation has only reformatted does not count as overwritten.
 	reformatted := automated && !t.EditedBefore && model.EqualNormalized(observed, before, locals)
+	// The write has overwritten a change if it replaced other values than the read had. before is nil for a create.
 	if t.Wrote && before != nil && !reformatted && !model.EqualTuple(observed, before) {
 		t.Overwritten, t.OverwrittenAt, t.Automated = observed, last, automated && !t.EditedBefore
 		if last.At.IsZero() {
@@ -181,6 +187,7 @@ func EstimateEditTime(p *FieldPlanner, r *connectors.Record, f crdt.Field, obser
 	if !r.Updated.IsZero() {
 		m := EditTime{At: r.Updated, Class: crdt.EvidenceCommit}
 		if lastUpdated > 0 {
+			// The record's last change may concern another field, so f may have been edited at any time since the change before.
 			m.Uncertainty = r.Updated.Sub(time.UnixMilli(lastUpdated))
 		}
 		return m

@@ -12,6 +12,9 @@ import (
 // This file recognizes a reaction, which is a change that an automation makes because of the agent's write, as when a rule
 // reopens a ticket that gets a comment. It also sets apart the agent's notes to users, which are not synced but can cause a
 // reaction too.
+//
+// Terms: an automation is a rule or bot of the system. The history is the system's list of the record's changes, oldest first.
+// Self marks an actor or author as the agent's account. locals names the local fields that one shared field is mapped to.
 
 // OwnRule is the actor of a change that a rule made during the agent's write, and that the system
 // therefore attributes to the agent's account.
@@ -30,6 +33,8 @@ func FollowsOwnWrite(rec *connectors.Record, i int, window time.Duration) bool {
 	if rec.History[i].Actor == OwnRule {
 		return true
 	}
+	// at is the time of the last action found so far, and the flag own is true if the agent made it. The search starts with the
+	// creation, and then tries the changes of fields and the entries.
 	at, own := rec.Created, rec.CreatedBy.Self
 	for _, c := range slices.Backward(rec.History[:i]) {
 		if !c.Actor.Automation || c.Actor == OwnRule {
@@ -53,10 +58,12 @@ func FollowsOwnWrite(rec *connectors.Record, i int, window time.Duration) bool {
 func FollowsOwnWriteOf(rec *connectors.Record, i int, locals []string, window time.Duration) bool {
 	actions := lists.Without(rec.History[:i], func(c connectors.Change) bool { return c.Actor.Automation })
 	write, ok := LastChange(actions, locals)
+	// The last change of locals must be the agent's, and no change of another field may have followed it.
 	if !ok || !write.Actor.Self || actions[len(actions)-1].At.After(write.At) || !FollowsOwnWrite(rec, i, window) {
 		return false
 	}
 	for _, name := range append(connectors.StandardCollections(), userNotes) {
+		// An entry between the write and History[i] may have set off the automation instead.
 		if slices.ContainsFunc(rec.Children[name], func(e connectors.Entry) bool {
 			return !e.Author.Automation && e.At.After(write.At) && !e.At.After(rec.History[i].At)
 		}) {
@@ -76,6 +83,7 @@ func Notes(rec *connectors.Record) []connectors.Entry { return rec.Children[user
 // addressees has the words after /escalate that mean this system. The text below such a command stays as an ordinary comment,
 // because it was written for the other side.
 func SeparateNotes(rec *connectors.Record, addressees []string) *connectors.Record {
+	// The agent recognizes its notes by a note mark, which package notemark reads from the comment.
 	isNote := func(c connectors.Entry) bool { return notemark.Of(&c) != "" || notemark.IsCommand(&c) }
 	all := rec.Comments()
 	if !slices.ContainsFunc(all, isNote) {

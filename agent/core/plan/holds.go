@@ -12,6 +12,10 @@ import (
 
 // This file opens and closes the holds of single fields, and applies the brakes on edits. An outgoing hold keeps a local edit
 // from being sent, and from being overwritten. An incoming hold keeps a version of the pact from being written to the system.
+//
+// Terms: f is a shared field. A part is a register within a field, such as an element of a set. A reference is a field that names
+// another record, its target. A Problem says why a value cannot be converted. If it has Keep, its hold is quiet. If it has
+// Transient, the agent is about to remove the cause by itself. An operator "skips" a hold to discard its change.
 
 // blocksVersion reports whether the hold h keeps the version op from being written.
 func blocksVersion(p *FieldPlanner, h *model.Hold, op crdt.OpID) bool {
@@ -77,8 +81,8 @@ func holdOversizeSets(p *FieldPlanner) {
 	}
 }
 
-// closeHoldIfReverted closes the hold of a field that turned out to have no local edit. The hold of
-// an op that the hub refused, which has a Version, stays until the field is edited again.
+// closeHoldIfReverted closes the hold of a field that turned out to have no local edit. The outgoing hold of an op that the hub
+// refused, which has a Version, stays until the field is edited again.
 func closeHoldIfReverted(p *FieldPlanner, f crdt.Field) {
 	if len(p.Record(p.Shadow.ID).Holds.Open) == 0 {
 		return
@@ -88,6 +92,7 @@ func closeHoldIfReverted(p *FieldPlanner, f crdt.Field) {
 		return
 	}
 	if !h.Outgoing || !h.Version.IsZero() {
+		// Such a hold closes here only if the agent had failed to undo an automation's change, and a user has now undone it.
 		closeRevertHold(p, &h)
 		return
 	}
@@ -106,7 +111,7 @@ func closeIncomingHold(p *FieldPlanner, f crdt.Field) {
 // awaitsKey reports whether a problem, which may be nil, ends when an encryption key arrives.
 func awaitsKey(p *model.Problem) bool { return p != nil && p.Code == model.CodeKeyMissing }
 
-// isOutsideMassEdit reports whether a table's guard is stopping a mass edit, such as an UPDATE without a WHERE clause, and this
+// isOutsideMassEdit reports whether a table's brake is stopping a mass edit, such as an UPDATE without a WHERE clause, and this
 // row has no new edit in any column of the mass edit. The row's other new edits then pass the brake.
 func isOutsideMassEdit(p *FieldPlanner) bool {
 	return len(p.MassEdited) > 0 && !slices.ContainsFunc(p.MassEdited, func(name string) bool {
@@ -121,6 +126,7 @@ func applyOutgoingBrake(p *FieldPlanner, f crdt.Field) (stopped bool) {
 	h := model.Hold{
 		Record: p.Shadow.ID, Field: f, Key: p.Shadow.Key, Code: model.BrakeChangeOut.Code(), Outgoing: true, Message: "local edits exceeded the hourly limit",
 	}
+	// A table without an hourly limit is stopped only by a mass edit.
 	if p.Sys.Capabilities.Table && p.Sys.Brakes[model.BrakeChangeOut] <= 0 {
 		h.Message = "most rows of the table were edited at once"
 	}

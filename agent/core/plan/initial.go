@@ -13,17 +13,29 @@ import (
 // This file has the initial sync of a field. The field has no shadow, so nothing shows which side has changed it. That happens
 // when two existing records are linked, when a field is newly mapped, and after the store was lost. [InitialScalar],
 // [InitialElement] and [InitialCounter] decide which side's value is kept. Their Policy is the binding's setting on_initial_sync.
+//
+// Terms:
+//
+//   - f is a shared field, observed has its local values as just read, and val is their pact value. want is the pact's version of
+//     f.
+//   - A scalar is a field with one register. An element is one member of a set, such as a label.
+//   - A counter is a number whose changes (deltas) add up. Its baseline is the total that later deltas add to.
+//   - A consent is a field such as a newsletter subscription, in which an unsubscribe "prevails" over other values.
+//   - The former link is the link that the record had in an earlier sync, which has ended.
+//   - A shadow is "rebuilding" if it was lost with the store.
 
 const codeInitialMismatch = "initial_sync.mismatch"
 
 func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value) {
 	want := desiredRegister(p, f)
 	when := editTimeOf(p, f, observed)
+	// Two cases have better evidence than the policy: a lost shadow that can be recovered, and a column that was added to a
+	// table.
 	if recoverField(p, f, observed, val, want, when) || syncNewColumn(p, f, observed, val, want) {
 		return
 	}
 	if isStatus(p, f) {
-		// A status that nobody has changed is as old as its record, even if the record has got notes since.
+		// A status that nobody has changed is as old as its record, even if the record has got comments since.
 		when = EstimateEditTime(p, p.Rec, f, observed, 0)
 	}
 	facts := InitialScalar{
@@ -39,6 +51,7 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 	}
 	switch facts.Decide() {
 	case InitialUseLocal:
+		// Unlike replaceShared, this does not keep the pact's value for a restore, because that value is not really lost.
 		if facts.Newer && wasSentBefore(p, f, when) {
 			emitEditOver(p, f, observed, val, want, when)
 		} else {
@@ -58,7 +71,7 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 
 // wasSentBefore reports whether f is an enum whose edit at the time when was already sent by an earlier sync that had linked the
 // record. The other side's older value then stands for the local value too, as a desk's "open" does for "in progress". The result
-// is false for an imported link, which has no time of creation.
+// is false for a link that was imported from another tool, which has no time of creation.
 func wasSentBefore(p *FieldPlanner, f crdt.Field, when EditTime) bool {
 	former := &p.FormerLink
 	return p.PactField(f).Type == pact.TypeEnum && former.State == shadow.FormerSynced && former.Created != 0 && model.Millis(when.At.Add(-p.ClockAhead)) < former.EndedMillis
@@ -108,6 +121,7 @@ func (element) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, 
 		holdLocalEdit(p, f, codeInitialMismatch, "only one side's set has this element at initial sync; make the sets equal, or skip to use the shared set", false)
 		return
 	case InitialRemove:
+		// Only a version can be written to the system, so the element gets a version that says that it is absent.
 		emitFieldOp(p, f, crdt.Absent(), editBase{}, when)
 	case InitialNothing, InitialUsePact:
 		closeHoldIfReverted(p, f)
@@ -140,7 +154,8 @@ func initialReason(p *FieldPlanner, f crdt.Field) shadow.Unshared {
 	return shadow.UnsharedDefault
 }
 
-// isAfter reports whether a time on the system's clock is later than the version in r.
+// isAfter reports whether a time on the system's clock is later than the version in r. It converts the time to the agent's clock,
+// and then to the hub's, which stamps use.
 func isAfter(p *FieldPlanner, at time.Time, r *Register) bool {
 	return at.Add(-p.ClockAhead).UnixMilli()-p.Self.AheadMillis > r.Op.Stamp.Millis()
 }
@@ -221,6 +236,7 @@ func (s InitialScalar) Decide() InitialAction {
 	case s.PactUnsubscribed:
 		return InitialUsePact
 	case s.LocalUnsubscribed && (!s.Rebuilt || !s.ByAgent):
+		// After a lost store, an unsubscribe that the agent wrote may be an old version, which an opt-in has replaced since.
 		return InitialUseLocal
 	case s.Rebuilt && s.Unpublished, s.Pact == PactUnwritten && s.Local:
 		return InitialEmitUnbased
@@ -235,6 +251,7 @@ func (s InitialScalar) Decide() InitialAction {
 	case s.Policy == model.InitialSyncHold && s.Pact == PactSet && s.Local:
 		return InitialHold
 	case s.Policy == model.InitialSyncHold:
+		// At most one side has a readable value, so there is nothing to hold. The local value wins only over an empty value.
 		return localIf(s.Pact == PactNull)
 	}
 	return localIf(s.Local && s.Newer && !s.ByAgent) // the agent may have written an older version
@@ -274,6 +291,7 @@ func (e InitialElement) Decide() InitialAction {
 	case e.BothFilled && policy == model.InitialSyncPact && !e.Registered:
 		return InitialRemove
 	}
+	// An element that the pact never had is added. Otherwise the newer change wins, unless the policy prefers the pact.
 	return localIf(!e.Registered || e.Newer && policy != model.InitialSyncPact)
 }
 

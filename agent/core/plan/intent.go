@@ -9,6 +9,13 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file has [Intent], the stored form of a write.
+//
+// Terms: a write is ambiguous if the system gave no clear answer, as after a timeout. A lookup searches the system for the
+// correlation key of a create, to find out whether it has happened. A revision is the system's token for a state of the record.
+// An unsubscribe is the opt-out value of a consent field, such as a newsletter subscription. In the methods, the receiver in is
+// the intent.
+
 // IntentState is the progress of a write.
 type IntentState uint64
 
@@ -55,8 +62,8 @@ type Intent struct {
 	Key connectors.Key
 	// Revision is the record's revision at the read before the write.
 	Revision string
-	// Mark is the ID of the newest history entry at that read. For a write of an entry, it is the key of the newest entry in the
-	// collection.
+	// Mark is a history mark, and not the glossary's mark: the ID of the newest entry in the record's history at that read. The
+	// write's own changes come after it. For a write of an entry, it is the key of the newest entry in the collection.
 	Mark string
 	// CalledMillis is when the write or its last lookup started.
 	CalledMillis int64
@@ -99,9 +106,9 @@ type AddedFile struct {
 	ContentDigest string
 }
 
-// Adds returns an intent for each entry that the write in, which may be nil, adds to a collection. That is usually in itself. For
-// the attachments of a comment, Adds makes an intent for each element of in.Files. Such an intent describes only a part of the
-// write, and must not be stored.
+// Adds returns an intent for each entry that the intent, which may be nil, adds to a collection. That is usually the intent
+// itself. For the attachments of a comment, Adds makes an intent for each element of in.Files. Such an intent describes only a
+// part of the write, and must not be stored.
 func (in *Intent) Adds(collection connectors.Collection) (adds []*Intent) {
 	switch {
 	case in == nil || in.Kind != connectors.WriteAddEntry:
@@ -109,6 +116,8 @@ func (in *Intent) Adds(collection connectors.Collection) (adds []*Intent) {
 		adds = append(adds, in)
 	case collection == connectors.Attachments:
 		for i, file := range in.Files {
+			// The copy describes one file in place of the comment. It gets the file's key if the receipt has a key for every
+			// file.
 			add := *in
 			add.Collection, add.Child, add.Mark, add.ContentDigest, add.Files = collection, file.Child, in.FilesMark, file.ContentDigest, nil
 			add.Entry, add.Receipt = connectors.EntryInput{Name: file.Name, Bytes: file.Bytes, Internal: file.Internal}, connectors.Receipt{}
@@ -121,7 +130,7 @@ func (in *Intent) Adds(collection connectors.Collection) (adds []*Intent) {
 	return adds
 }
 
-// WritesEntry reports whether in, which may be nil, writes the entry child, by itself or as a file of a comment.
+// WritesEntry reports whether the intent, which may be nil, writes the entry child, by itself or as a file of a comment.
 func (in *Intent) WritesEntry(child crdt.RecordID) bool {
 	return in != nil && (in.Child == child || slices.ContainsFunc(in.Files, func(file AddedFile) bool { return file.Child == child }))
 }
@@ -136,7 +145,7 @@ type FieldWrite struct {
 	Version shadow.Version
 }
 
-// Ambiguous reports whether in was sent and has no known result.
+// Ambiguous reports whether the write was sent and has no known result.
 func (in *Intent) Ambiguous() bool {
 	return !in.MayExist && (in.State == IntentInDoubt || in.State == IntentLookingUp)
 }
@@ -150,7 +159,7 @@ func (in *Intent) IsEntryWrite() bool {
 	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry
 }
 
-// Updates reports whether in, which may be nil, is an update of f.
+// Updates reports whether the intent, which may be nil, is an update of f.
 func (in *Intent) Updates(f crdt.Field) bool {
 	return in != nil && in.Kind == connectors.WriteUpdate && in.Fields.Has(f)
 }
@@ -160,13 +169,14 @@ func (in *Intent) AppliesDelete() bool {
 	return in.Fields.Has(crdt.FieldLifecycle)
 }
 
-// DeletesDuplicate reports whether in deletes a duplicate that a late create left.
+// DeletesDuplicate reports whether the write deletes a second copy, made by a create that timed out and took effect after its
+// retry.
 func (in *Intent) DeletesDuplicate() bool {
 	return in.Kind == connectors.WriteDelete && !in.AppliesDelete()
 }
 
-// UnsubscribesUnlinked reports whether in writes an unsubscribe to a local record that is not linked
-// to in.Record. EntryVersion is the version of that unsubscribe.
+// UnsubscribesUnlinked reports whether the intent writes an unsubscribe to a local record that is not linked to in.Record.
+// EntryVersion is the version of that unsubscribe. Such an update is recognized by its empty Fields.
 func (in *Intent) UnsubscribesUnlinked() bool {
 	return in.Kind == connectors.WriteUpdate && in.Fields.Len() == 0
 }
@@ -176,9 +186,10 @@ func (in *Intent) AwaitsDriver() bool {
 	return in.State == IntentInFlight || in.State == IntentLookingUp
 }
 
-// Ref returns the name of in for effects.
+// Ref returns the name by which effects refer to the intent.
 func (in *Intent) Ref() model.IntentRef { return model.IntentRef{ID: in.ID, Record: in.Record} }
 
-// IsRepetition reports whether the write in flight repeats an ambiguous write; see [RepeatWrite]. A failure of the repetition
-// does not show that the first attempt had no effect.
+// IsRepetition reports whether the write in flight repeats an ambiguous write; see [RepeatWrite]. Unlike a retry, a repetition
+// has the correlation key of the first attempt, so the system applies it only once. A failure of the repetition does not show
+// that the first attempt had no effect.
 func (in *Intent) IsRepetition() bool { return in.Correlation != "" && in.SinceMillis != 0 }

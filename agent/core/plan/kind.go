@@ -7,6 +7,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file says which rules a field gets. Most fields are scalars, such as a title. A set, such as a ticket's labels, is split
+// into elements. A counter is a number such as a stock level, and a consent is a field such as a newsletter subscription.
+
 // Kind holds the rules that differ between scalars, set elements, counters and consent. In all methods, f is a
 // field of the planned record, and observed holds its local values.
 type Kind interface {
@@ -21,8 +24,8 @@ type Kind interface {
 	// update returns the write that gives f the pact's value. ok is false if there is nothing to
 	// write, or f is held or must wait.
 	update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool)
-	// confirm updates the shadow of f from the first read after a write. It leaves the shadow
-	// different from the record where capture must emit an edit.
+	// confirm updates the shadow of f from the first read after the write of the intent in. It leaves the shadow different from
+	// the record where capture must emit an edit.
 	confirm(p *FieldPlanner, f crdt.Field, in *Intent)
 	// agrees reports whether observed represents the pact's value.
 	agrees(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool
@@ -36,7 +39,8 @@ type Kind interface {
 	initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value)
 	// discardLocal gives up the local value of f, so that the pact's value is written over it.
 	discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple)
-	// addSeen adds to seen the versions that the local value of f represents.
+	// addSeen adds to seen the versions that the local value of f represents. A delete lists these versions, so that an edit
+	// which the deleting user had not seen counts as concurrent with the delete.
 	addSeen(p *FieldPlanner, f crdt.Field, seen map[crdt.Field]crdt.Base)
 }
 
@@ -98,7 +102,8 @@ func RankOf(p *pact.Pact, key crdt.Key, v value.Value) Rank {
 	return kindOfType(field.Type).rank(v)
 }
 
-// isRanked reports whether the values of f have other ranks than RankByTime. That is so only for a consent.
+// isRanked reports whether the values of f have other ranks than RankByTime. That is so only for a consent. Any value serves as
+// the probe, because a kind ranks all of its values or none.
 func isRanked(p *FieldPlanner, f crdt.Field) bool {
 	return KindOf(p.Pact, f).rank(value.Null()) != RankByTime
 }

@@ -15,6 +15,14 @@ import (
 // If the first attempt takes effect later, this late update can overwrite a newer value. For example, the write of the priority
 // High times out, the agent later writes Low, and then the system stores High. The shadow then gets the old version back, and
 // Update writes the current version again.
+//
+// Terms:
+//
+//   - An update is ambiguous if the system gave no clear answer. The open write is the record's intent, which is the parameter
+//     in.
+//   - f is a shared field, locals names the local fields that it is mapped to, and observed has their values.
+//   - The history is the system's list of the record's changes. A history mark is the ID of its newest entry at an earlier read.
+//   - An automation is a rule or bot of the system.
 
 // writerOf returns the update among writes that sets f to the values observed, or nil. It prefers an exact match. Otherwise it
 // returns the first update whose values differ only by the system's normalization. Elements of writes may be nil.
@@ -45,15 +53,14 @@ func newChanges(p *FieldPlanner, locals []string) (changes []connectors.Change, 
 	return changesAfter(p, p.Shadow.HistoryID, locals)
 }
 
-// changesAfter is newChanges for the time since the history entry mark, or since the record's creation if
-// mark is empty.
+// changesAfter is newChanges for the time since the history mark, or since the record's creation if mark is empty.
 func changesAfter(p *FieldPlanner, mark string, locals []string) (changes []connectors.Change, ok bool) {
 	at := indexOfMark(p.Rec.History, mark)
 	return p.Rec.History[at+1:], p.HasHistory(locals) && (at >= 0 || mark == "")
 }
 
-// saveUnconfirmedUpdate stores the ambiguous update in as an unconfirmed update. It leaves out the fields for which the read
-// shows that the update has taken effect. The fields in except are stored in any case.
+// saveUnconfirmedUpdate stores the intent in, an ambiguous update, as an unconfirmed update. It leaves out the fields for which
+// the read shows that the update has taken effect. The fields in except are stored in any case.
 func saveUnconfirmedUpdate(p *FieldPlanner, in *Intent, except []crdt.Field) {
 	late := *in
 	late.Fields = in.Fields.Clone()
@@ -81,19 +88,21 @@ type LateUpdates struct {
 	Replaced []crdt.Field
 }
 
-// DetectLateUpdates looks in a read for the effects of unconfirmed updates. in is the record's open write, or nil. If the open
-// write is an ambiguous update, its fields that show no effect yet are stored as a further unconfirmed update.
+// DetectLateUpdates looks in a read for the effects of unconfirmed updates. The intent in is the record's open write, or nil. If
+// the open write is an ambiguous update, its fields that show no effect yet are stored as a further unconfirmed update.
 //
 // Call DetectLateUpdates before [Confirm].
 func DetectLateUpdates(p *FieldPlanner, in *Intent) (found LateUpdates) {
 	updates := in != nil && in.Kind == connectors.WriteUpdate && !in.AppliesDelete()
 	awaitsDriver := in != nil && in.AwaitsDriver()
 	isAmbiguousUpdate := updates && in.Ambiguous()
+	// While a call is in flight, the read cannot show its outcome.
 	if awaitsDriver || len(p.Unconfirmed()) == 0 && !isAmbiguousUpdate {
 		return found
 	}
 	p = newPass(p)
 	for _, f := range p.Sys.Binding.Fields() {
+		// Counters have their own rule for late writes. A field that was never compared has no values to start from.
 		if unconfirmedUpdate(p, f) == nil || !KindOf(p.Pact, f).Versioned() || p.Shadow.Field(f).Observed == "" {
 			continue
 		}
@@ -143,9 +152,9 @@ func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
 	return out
 }
 
-// captureLateByHistory reports whether the history has a change of f by the agent's account that the open write in does not
-// explain. Such a change is a late update. The function then captures the users' edits that were overwritten, gives the shadow
-// the written values, and removes f from the unconfirmed update.
+// captureLateByHistory reports whether the history has a change of f by the agent's account that the open write does not explain.
+// Such a change is a late update. The function then captures the users' edits that were overwritten, gives the shadow the written
+// values, and removes f from the unconfirmed update.
 func captureLateByHistory(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 	locals, observed := p.Locals(f), p.Shadow.Field(f).Observed.Tuple()
 	changes, _ := newChanges(p, locals)
@@ -154,6 +163,7 @@ func captureLateByHistory(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 		return false
 	}
 	writes := append([]*Intent{in}, p.Unconfirmed()...)
+	// A single run is the open write itself, unless it has the value of an unconfirmed update.
 	if len(runs) == 1 && in.Updates(f) {
 		if writer := writerOf(p, f, afterChanges(observed, runs[0]), writes...); writer == nil || writer == in {
 			return false
@@ -179,7 +189,7 @@ func captureLateByHistory(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 }
 
 // captureLateByValue takes the place of captureLateByHistory for a field without a complete history. It reports whether f has the
-// value of an unconfirmed update instead of the value that the open write in sets. Capture then decides what that value means.
+// value of an unconfirmed update instead of the value that the open write sets. Capture then decides what that value means.
 func captureLateByValue(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 	observed, complete := p.Observed(f)
 	if !complete || !in.Updates(f) {
@@ -189,9 +199,11 @@ func captureLateByValue(p *FieldPlanner, in *Intent, f crdt.Field) bool {
 		return false
 	}
 	w := in.Fields.Get(f)
+	// The open write is in doubt. If the field still has its old value, there is no sign that any write has happened.
 	if in.State != IntentDone {
 		return !model.EqualTuple(observed, w.Before)
 	}
+	// The open write has succeeded, so the shadow gets its values. Capture then finds the late value as a difference.
 	recordReadBack(p, f, w, model.Overlay(w.Before, w.Writes), p.systemNow())
 	return true
 }
@@ -210,6 +222,7 @@ func lateWriterOf(p *FieldPlanner, f crdt.Field, observed model.Tuple) *Intent {
 func holdLateValue(p *FieldPlanner, f crdt.Field, late *Intent) {
 	// The next read must find the write again, or it would send the value as an edit.
 	next := *late
+	// An unconfirmed update expires with age, or when the record's revision has changed. So both are reset.
 	next.Revision, next.SinceMillis = "", p.Now
 	p.SaveUnconfirmed(&next)
 	holdLocalEdit(p, f, model.CodeUnrecognized,

@@ -17,6 +17,16 @@ import (
 //     key, as when a contact is entered again.
 //   - [Create] chooses the fields of a new copy, and confirmUnsetFields handles the values that the system then fills in.
 //   - [SeenVersions] says which versions a user had seen when deleting a record.
+//
+// Terms:
+//
+//   - f is a shared field, and observed has its local values as just read. A scalar is a field with one register.
+//   - An exact field carries its values as an SQL column stores them. A derived field is computed by an expression.
+//   - A consent is a field such as a newsletter subscription, in which an unsubscribe "prevails" over an opt-in.
+//   - The former link is the link that the record had in an earlier sync, which has ended.
+//   - The binding's on_create has fixed values for every new copy.
+//   - A transition is one step of a workflow. The history is the system's list of the record's changes.
+//   - To keep a value "for a restore" is to store it when it is overwritten, so that an operator can bring it back.
 
 // Share emits the fields of a local record that the pact does not have yet.
 func Share(p *FieldPlanner) {
@@ -48,6 +58,7 @@ func (scalar) share(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	when := func() EditTime {
 		return EstimateEditTime(p, p.Rec, f, observed, 0)
 	}
+	// isUnpublished is true if this agent has already sent another value of f, and a user may have edited the field since.
 	isUnpublished := func() bool {
 		published, _ := existing.readable()
 		return p.IsOwnAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(p, f, val, when())
@@ -57,6 +68,8 @@ func (scalar) share(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 		// The record was partly shared before the store was restored. Capture compares the field.
 		return
 	case problem != nil:
+		// The field is held. If it is a required text that is too long, its start is sent, so that others can create their
+		// copies.
 		emitClipped(p, f, observed, when())
 		if problem.Code == model.CodeRefUnresolved {
 			markAsUnbasedEdit(p, f, observed)
@@ -157,6 +170,7 @@ func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 	}
 	r := sourceRegister(p, f)
 	h, held := fieldHold(p, f)
+	// The system has refused an earlier create, so this field is left out and written afterward.
 	if h.Code == model.CodeDeferred {
 		return w, false
 	}
@@ -168,6 +182,8 @@ func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 			return w, required
 		}
 		writes := nullWrites(p, f)
+		// A copy's description begins with an intro, which names the requester and the original ticket, even if the rest is
+		// empty.
 		if intro := withIntro(p, f, value.Null()); !intro.IsNull() {
 			// If the binding cannot convert the text, the copy has no intro.
 			writes, _ = put(p, f, intro, nil)
@@ -180,9 +196,12 @@ func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 		val = withIntro(p, f, val)
 		writes, problem = put(p, f, val, nil)
 	}
+	// The system does not know the person, so the binding's fallback user, if any, is written instead.
 	if problem != nil && problem.UnknownPerson || isUnknownPerson(&h, r.Op.ID()) {
 		return planFallbackInCreate(p, f, r, &h, problem), false
 	}
+	// An open hold of this very version counts like a failed conversion. The hold of a refused write does not, because such a
+	// write is retried.
 	isHeldVersion := held && h.Version == r.Op.ID() && !h.IsRefusal()
 	if problem == nil && isHeldVersion && blocksVersion(p, &h, h.Version) {
 		problem = &model.Problem{Code: h.Code, Message: h.Message, Keep: h.Quiet}
@@ -222,7 +241,7 @@ func writeInCreate(p *FieldPlanner, f crdt.Field, writes model.Tuple, r *Registe
 	return FieldWrite{Writes: withDependents(p, f, writes), Version: p.VersionOf(&r.Register)}
 }
 
-// confirmUnsetFields initializes the shadow of the fields that the create in did not set.
+// confirmUnsetFields initializes the shadow of the fields that a create did not set. The intent in describes that create.
 //
 // A value that the system has filled in, such as a default priority, is not an edit and is not sent. The exceptions are:
 //
@@ -246,6 +265,8 @@ func confirmUnsetFields(p *FieldPlanner, in *Intent) {
 		}
 		trace := TraceWrite(p, p.Rec.History, "", locals, nil)
 		h, _ := fieldHold(p, f)
+		// confirmed is true if the record counts as unchanged since the create: it still has the revision that the create
+		// returned, or it comes from a backfill (past > 0) and was read back within seconds.
 		switch confirmed := hasWrittenRevision(p, in) || past > 0 && isPromptReadBack(p, in); {
 		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
 			// A user has edited the field. The shadow gets the values from before the edit, so that Capture finds the edit.
@@ -255,6 +276,8 @@ func confirmUnsetFields(p *FieldPlanner, in *Intent) {
 			shareIfUnset(p, f, observed)
 			continue
 		case !trace.Complete && !confirmed && !isInitialStatus(p, f, observed) && h.Code != model.CodeDeferred:
+			// Nothing shows who has set the value. This case leaves out a workflow's first status, and a field that is written
+			// after the create (CodeDeferred), because their values count as defaults.
 			val, problem := p.Sys.Binding.Get(f, observed)
 			if problem != nil && problem.Code == model.CodeRefUnresolved {
 				// No system sets a reference by default, so this is an edit. Capture holds it.
@@ -312,7 +335,7 @@ func baseOfUnsetField(p *FieldPlanner, f crdt.Field) editBase {
 	return editBase{}
 }
 
-// AdoptCreated fills the shadow of a record that was deleted before the create in was read back. The user who
+// AdoptCreated fills the shadow of a record that was deleted before its create, the intent in, was read back. The user who
 // deleted it saw the versions that the create wrote.
 func AdoptCreated(p *FieldPlanner, in *Intent) {
 	p = newPass(p)
@@ -322,7 +345,8 @@ func AdoptCreated(p *FieldPlanner, in *Intent) {
 }
 
 // SeenVersions returns the version of each register that a deleted local record last had. These are the versions that the user
-// had seen when deleting the record.
+// had seen when deleting the record. The delete lists them, so that an edit which the user had not seen counts as concurrent with
+// the delete.
 func SeenVersions(p *FieldPlanner) map[crdt.Field]crdt.Base {
 	seen := map[crdt.Field]crdt.Base{}
 	for f, sh := range p.Shadow.Fields.All() {

@@ -11,6 +11,10 @@ import (
 )
 
 // This file has the methods by which the rules read the [Facts], and count what they write toward the step's budget.
+//
+// Terms: a step is the handling of one event in one transaction. A transaction is small, so a step has a budget of bytes, and
+// leaves the remaining comments and files to a later step. The rules cannot reach the store, so all that they read must have been
+// loaded before the stage.
 
 // ErrFact means that a rule has asked for a fact that was not loaded, which is a bug.
 var ErrFact = errors.New("a fact was not loaded")
@@ -89,6 +93,7 @@ func (s *Facts) Hold(id crdt.RecordID, f crdt.Field) (model.Hold, bool) {
 
 // HoldCode returns the code of the hold of a whole record or entry, or "".
 func (s *Facts) HoldCode(id crdt.RecordID) string {
+	// The holds are sorted by field, so the hold of the whole record comes first.
 	if open := s.Record(id).Holds.Open; len(open) > 0 && open[0].Field == "" {
 		return open[0].Code
 	}
@@ -105,7 +110,8 @@ func (s *Facts) IsSkipped(h *model.Hold) bool {
 	return h.Code != "" && s.Decision(h.Record, h.Field).Skips(h)
 }
 
-// Explain calls [model.Hold.Explain] with the operator's last decision on h.
+// Explain completes a difference that "entente verify" reports, for a change that the hold h stops. It calls [model.Hold.Explain]
+// with the operator's last decision on h.
 func (s *Facts) Explain(d verified.Difference, h *model.Hold) verified.Difference {
 	return h.Explain(d, s.Decision(h.Record, h.Field))
 }

@@ -15,6 +15,10 @@ import (
 // followed by an edit too. For example, a rule in one system raises a ticket's priority, and a rule in the other system lowers
 // it. Automation rules and undeclared normalization can do that forever without identifying themselves, so loops are detected by
 // timing. A round is one write of the agent together with the reaction to it. Tables need more evidence; see stopIfRowLoops.
+//
+// Terms: f is a shared field, and observed has its local values as just read. The shadow's WroteMillis is when the agent wrote
+// the field's values, or 0 if they come from an edit. Normalization is undeclared if the connector does not say that the system
+// changes the values that it stores.
 
 const (
 	// maxLoopDelay is how soon after the agent's write an edit counts as a reaction to it.
@@ -41,7 +45,8 @@ func detectLoop(p *FieldPlanner, f crdt.Field, observed model.Tuple, when EditTi
 	}
 	s, digest := p.Loops[f], observed.Digest()
 	_, hasHold := fieldHold(p, f)
-	// An unexplained read-back (EchoObserved) counts as a reaction, even if a debounce has delayed its capture.
+	// EchoObserved identifies a read-back that differed from the written value for an unknown reason. It counts as a reaction,
+	// even if its capture was delayed to wait for further edits (a debounce). An edit without a known time counts as made now.
 	reaction := cmp.Or(model.Millis(when.At), p.systemNow())-sh.WroteMillis <= maxLoopDelay.Milliseconds() || digest == sh.EchoObserved
 	switch {
 	case s != nil && crdt.Stamp(s.Written) == sh.Version.Stamp && (hasHold || reaction):
@@ -53,6 +58,7 @@ func detectLoop(p *FieldPlanner, f crdt.Field, observed model.Tuple, when EditTi
 		setLoop(p, f, nil)
 		return false
 	}
+	// HeldDigest identifies the values of the reaction that reached the limit. Other values are a new edit, which is sent.
 	if s == nil || s.HeldDigest != digest {
 		return false
 	}

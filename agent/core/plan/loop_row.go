@@ -25,6 +25,10 @@ import (
 // stood still in each of these pauses, and was edited again right after the next write.
 //
 // The whole row has one count, because a trigger may react to the write of one column by changing another column.
+//
+// Terms: the state of a row is a Loop. It has the number of rounds (Count), the edits since the agent's last write (Edits), the
+// length of a pause (PauseMillis), the start of the current pause or 0 (PausedMillis), and a digest of the values that are
+// delayed or held (HeldDigest). It is stored under the field name "".
 
 const (
 	// firstPauseRound is the round of the first pause. Each further round before lastRowRound has a pause too.
@@ -64,6 +68,7 @@ type rowEdit struct {
 // that shows no sign of a loop. prev is the state before the read, or nil. It is not modified.
 func advanceRowLoop(prev *Loop, e rowEdit) (*Loop, loopAction) {
 	if prev.GetCount() >= lastRowRound {
+		// The row stays held until it is edited again or an operator ends the hold. The count then starts over.
 		if e.held && e.digest == prev.HeldDigest {
 			return prev, loopHold
 		}
@@ -73,11 +78,13 @@ func advanceRowLoop(prev *Loop, e rowEdit) (*Loop, loopAction) {
 		return continuePause(prev, e)
 	}
 	isReaction := e.wroteMillis != 0 && e.delayMillis <= maxLoopDelay.Milliseconds()
+	// A pause proves something only if a reaction takes much less time than the pause.
 	slowerThanHalfPause := prev.GetPauseMillis() != 0 && 2*e.delayMillis > prev.PauseMillis
 	if !isReaction || slowerThanHalfPause {
 		return nil, loopSend
 	}
 	s := &Loop{StartedMillis: e.nowMillis}
+	// The count goes on if this write has followed the last write soon enough. A pause does not count toward that time.
 	if prev != nil && e.wroteMillis-prev.WroteMillis < maxRoundTime.Milliseconds()+prev.PauseMillis {
 		s = proto.CloneOf(prev)
 	}
@@ -95,6 +102,7 @@ func advanceRowLoop(prev *Loop, e rowEdit) (*Loop, loopAction) {
 	if s.HeldDigest = e.digest; s.Count == lastRowRound {
 		return s, loopHold
 	}
+	// The length is fixed at the first pause, from the average time of the rounds so far.
 	s.PauseMillis = cmp.Or(s.PauseMillis, max(minLoopPause.Milliseconds(), roundsPerPause*(e.nowMillis-s.StartedMillis)/(firstPauseRound-1)))
 	s.PausedMillis = e.nowMillis
 	return s, loopDelay
@@ -113,6 +121,7 @@ func continuePause(prev *Loop, e rowEdit) (*Loop, loopAction) {
 		}
 		s.HeldDigest = e.digest
 	}
+	// elapsed is negative if the clock has gone back, which ends the pause.
 	if 0 <= elapsed && elapsed < s.PauseMillis {
 		return s, loopDelay
 	}
@@ -135,6 +144,8 @@ func stopIfRowLoops(p *FieldPlanner, f crdt.Field, observed model.Tuple) (stoppe
 	}
 	switch p.pass.rowLoop {
 	case loopDelay:
+		// The delay works like a debounce: the field is not overwritten, and the shadow notes when the edit was seen, so that the
+		// op gets its original time.
 		p.pass.unsettled.Debounced = append(p.pass.unsettled.Debounced, f)
 		if d := p.Shadow.Field(f).Debounce; !model.IsCounter(p.Pact, f) && (d == nil || d.Digest != observed.Digest()) {
 			editField(p, f).Debounce = &shadow.Debounce{

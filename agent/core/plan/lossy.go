@@ -11,6 +11,10 @@ import (
 
 // This file handles a system that stores only a part of a shared value, such as the start of a long description, or an address
 // without its region. When a user edits such a value, the missing part must not be deleted at the other sites.
+//
+// Terms: f is a shared field, and observed has its local values as just read. A Merger is a binding that can apply a local edit
+// to the whole pact value. A Truncater is a binding that knows where its system cuts a text. A consent is a field such as a
+// newsletter subscription. The parts of a value are the components of an address or of a list's items.
 
 // mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole value. If the shadow's version is
 // still current, it applies the user's change to that version. Otherwise it returns c.val, the value mapped from the local fields
@@ -24,6 +28,8 @@ func mergeLossyEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *chan
 		// The field is a consent. Clearing an opt-out means an opt-in, whatever the pact has now.
 		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed)
 	}
+	// The merge needs the pact's value, and the local values that stood for that very version before the edit. A person whom the
+	// binding cannot map is sent as null, without a merge.
 	if !c.readable || hasUnmappedPerson(p, f, observed) || sh.Observed == "" || c.want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
@@ -112,7 +118,8 @@ func restoreTruncatedEnd(p *FieldPlanner, f crdt.Field, observed model.Tuple, va
 	}
 	local := p.Locals(f)[0]
 	if truncater.Truncated(f, full, observed) && 2*len(observed.Get(local).AsText()) >= len(short.Get(local).AsText()) {
-		// The text ends near the limit, so the system has cut it, and not a user.
+		// The text is the start of the pact's text, and at least half as long as the limit allows. So the system has cut it, and
+		// not a user.
 		return full
 	}
 	if merged, problem := truncater.Merge(f, full, short, observed); problem == nil {
@@ -121,8 +128,8 @@ func restoreTruncatedEnd(p *FieldPlanner, f crdt.Field, observed model.Tuple, va
 	return val
 }
 
-// emitClipped sends the start of a required text that exceeds the pact's max, so that other sites
-// can create the record. The field itself stays held.
+// emitClipped sends the start of a required text that exceeds the pact's length limit, so that other sites can create the record.
+// A part of the natural key is never clipped, because it would then name another record. The field itself stays held.
 func emitClipped(p *FieldPlanner, f crdt.Field, observed model.Tuple, when EditTime) {
 	truncater, ok := truncaterOf(p)
 	if !ok || !p.PactField(f).Required || slices.Contains(p.Pact.Key, f) {
