@@ -18,6 +18,9 @@ import (
 
 // This file turns an edit into an op: it stamps the edit, encrypts its value, and adds it to the outbox. It starts at
 // [Planner.Emit].
+//
+// Three clocks are involved: a system reports edit times on its own clock, the agent has another, and stamps use the hub's. A
+// reserved register belongs to the protocol and not to the pact's fields, like a link register.
 
 // Op is an edit of one register.
 type Op struct {
@@ -101,8 +104,8 @@ func (e *Env) NewOp(system string, edit *Op) (crdt.Op, *model.Hold) {
 	return op, nil
 }
 
-// OwnVersion returns the version of one of the agent's ops. The op may have no origin in the feed yet, so the version gets the
-// origin of the op's base.
+// OwnVersion returns the version of one of the agent's ops. The op may have no origin (its offset in the feed) yet, so the version
+// gets the origin of the op's base.
 func OwnVersion(op *crdt.Op) shadow.Version {
 	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: op.Base.Origin}
 }
@@ -120,6 +123,7 @@ func (e *Env) Seal(op *crdt.Op, v value.Value, private bool, end *crdt.Op) (err 
 	default:
 		op.Value, err = e.Config.Keyring.Seal(op, v)
 	}
+	// The op keeps its plain value beside the encrypted value, so that this agent need not decrypt it again.
 	if id, _ := seal.KeyID(op.Value); len(id) > 0 && !private {
 		op.Opened = &crdt.Opened{Value: v.Canonical(), EnvelopeBytes: len(op.Value)}
 	}
@@ -133,6 +137,7 @@ func (e *Env) Seal(op *crdt.Op, v value.Value, private bool, end *crdt.Op) (err 
 // The check is needed because users still edit the copies of a record that is no longer shared. Members who joined later must not
 // read these edits.
 func (e *Env) GuardedRecord(key crdt.Key, v value.Value) (_ crdt.Key, guarded bool) {
+	// The result own says when this site has joined the pact, and last says when the newest member has joined.
 	if own, last := e.Config.Keyring.Joins(key.Pact); last <= own || key.Field.Reserved() {
 		return key, false
 	}
@@ -188,7 +193,7 @@ func (p *Planner) SetRegister(key crdt.Key, v value.Value) {
 	}
 }
 
-// SetUnshared sets or clears the mark by which the system says that it no longer shares key's record or entry; see
+// SetUnshared sets or clears the flag by which the system says that it no longer shares key's record or entry; see
 // [crdt.UnsharedField].
 func (p *Planner) SetUnshared(key crdt.Key, unshared bool) {
 	key.Field = crdt.UnsharedField(p.Config.Site, p.System)
@@ -196,6 +201,7 @@ func (p *Planner) SetUnshared(key crdt.Key, unshared bool) {
 		return
 	}
 	if v, _ := p.Readable(new(p.Desired(key))); v.AsBool() != unshared {
+		// The op counts toward the limit on what one step may store; see [MaxStepBytes].
 		p.SpendRow()
 		p.SetRegister(key, value.Bool(unshared))
 	}

@@ -9,8 +9,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// This file keeps the values that the agent overwrites although no other system has them, so that an operator can restore them.
-// An example is a user's edit of a field that this system only receives.
+// This file keeps the values that the agent overwrites although no other system has them, so that an operator can restore them. An
+// example is a user's edit of a field that this system only receives.
+//
+// Such a value is called unshared, and a shadow.Unshared says why it was not sent. Local values are the values of the system's own
+// fields from which the binding computes one field of the pact.
 
 // keepUnshared stores the local values that a write of f is about to replace, unless the pact has had these values. observed has
 // the local values of f. writes may also set further local fields, such as the resolution that goes with a status. Their old
@@ -28,13 +31,18 @@ func keepUnshared(p *FieldPlanner, f crdt.Field, observed, writes model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	switch {
 	case sh.Reverting != "":
+		// The write undoes an automation's change.
 		keepOverwritten(p, f, observed, automationReason(p))
 	case sh.Unshared != "" && sh.Observed.Equal(observed):
+		// An earlier read has decided not to send this value, and has noted why.
 		keepOverwritten(p, f, observed, sh.Unshared)
 	case isUnidentified(p, f, observed) && (sh.Person == shadow.PersonKept || sh.WroteMillis == 0):
+		// The value is a person whom the binding cannot map, and who is this site's own choice: the person was kept when a version
+		// arrived, or the agent has not written the field.
 		keepOverwritten(p, f, observed, shadow.UnsharedPerson)
 	case !sh.Observed.Equal(observed) && !isEmpty(observed) && !atIntermediateStatus(p, f, observed):
-		// The value is an edit that could not be sent, and whose hold does not block writes.
+		// The value is an edit that could not be sent, and whose hold does not block writes. A status that the agent is only
+		// passing on its way through a workflow is no edit.
 		keepOverwritten(p, f, observed, shadow.UnsharedUnsendable)
 	}
 }
@@ -46,6 +54,7 @@ func keepOverwritten(p *FieldPlanner, f crdt.Field, local model.Tuple, why shado
 		why = shadow.UnsharedFollower
 	}
 	o := KeepOverwritten{Field: f, Reason: why, Locals: local}
+	// A derived field is computed from shared values by an expression, and has no pact value of its own.
 	if val, problem := p.Sys.Binding.Get(f, local); problem == nil && !isDerived(p, f) {
 		o.Value, o.Converted = val, true
 	}

@@ -16,8 +16,12 @@ import (
 // status changed, sends a paired status as a pact.OwnValue. The receiver translates that value with the table of pairs that it
 // has when it writes.
 //
-// A new or changed pair applies from a record's next change, with two exceptions. It applies at once to a change that the
-// receiver has not written yet. It also applies to all records if the field's rule says so; see reappliesPairs.
+// A new or changed pair applies from a record's next change, with two exceptions. It applies at once to a change that the receiver
+// has not written yet. It also applies to all records if the field's rule says so; see reappliesPairs.
+//
+// A field's rule is the part of the binding that maps it. A counterpart is the record's shadow in another system of this agent. In
+// a field's shadow, WroteMillis is 0 if a user has set the value, and otherwise the time of the agent's write. A local status
+// stands for each general status that the binding lists it under.
 
 // enumBinding returns the binding of the planner's system. It reports false if the binding has no tables of enum values.
 func enumBinding(p *FieldPlanner) (model.EnumBinding, bool) {
@@ -49,6 +53,7 @@ func isPairAwaited(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 	own := p.Shadow.Field(f)
 	for system, other := range p.Counterparts {
 		has := other.Fields.Get(f).Version.ID
+		// The other system has yet to write f if it has no version at all, or if it lacks the version that a user has set here.
 		if p.BindingOf(system).Receives(f) && (has.IsZero() || has != own.Version.ID && own.WroteMillis == 0) {
 			_, paired := pairOf(p, f, local)
 			return paired
@@ -66,6 +71,7 @@ func awaitsPair(p *FieldPlanner, f crdt.Field, r *Register) bool {
 		if !ok || !p.Shadow.Field(f).Version.ID.IsZero() {
 			continue
 		}
+		// The other system is the source of the version, and has not synced the record since its binding changed.
 		isReboundSource := other.Binding != b.Revision() && sent.Version.ID == r.Op.ID() && b.Sends(f)
 		if !isReboundSource {
 			continue
@@ -86,6 +92,7 @@ func standsForVersion(p *FieldPlanner, f crdt.Field, local model.Tuple, r *Regis
 		return false
 	}
 	sh := p.Shadow.Field(f)
+	// The agent has yet to write the version if the field has a usable shadow with an older version, and the binding receives it.
 	awaitsWrite := sh.Observed != "" && !p.IsRebuilding() && compareVersion(r, sh.Version) == VersionNewer && p.Sys.Binding.Receives(f)
 	return !awaitsWrite || !isOwnValue(p, f, r.Value) || needsNoWrite(p, f, r.Value, local)
 }
@@ -105,6 +112,7 @@ func reappliesPairs(p *FieldPlanner, f crdt.Field) bool {
 // rewritesPair reports whether the receiver writes f again under a new rule. It does so if the agent has written the present
 // local value for the paired value wanted, and the new rule translates wanted differently.
 func rewritesPair(p *FieldPlanner, f crdt.Field, observed model.Tuple, wanted value.Value) bool {
+	// The shadow says that the agent has written the value, and the history, if there is any, agrees.
 	isAgents := p.Shadow.Field(f).WroteMillis > 0 && (!p.HasHistory(p.Locals(f)) || writtenByAgent(p, f))
 	return reappliesPairs(p, f) && isAgents && isOwnValue(p, f, wanted) && !needsNoWrite(p, f, wanted, observed)
 }
@@ -122,6 +130,7 @@ func resendsPair(p *FieldPlanner, f crdt.Field, observed model.Tuple, wanted val
 			continue
 		}
 		written, problem := p.BindingOf(system).Put(f, wanted, nil)
+		// The other system still has the agent's value if writing wanted there again would change nothing.
 		if stored := copied.Observed.Tuple(); problem == nil && model.EqualTuple(stored, model.Overlay(stored, written)) {
 			return true
 		}

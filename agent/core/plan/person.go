@@ -19,9 +19,12 @@ import (
 // is not repeated. The shadow also gets a shadow.PersonState, so that removing the assignee on one side does not remove the other
 // side's own assignee.
 //
-// Connectors need not tell an unknown person from an inactive or unassignable person. If a system rejects the write of a person
-// as invalid, or ignores the write, the agent opens the quiet hold CodePersonUnknown. The next Update applies the binding's
+// Connectors need not tell an unknown person from an inactive or unassignable person. If a system rejects the write of a person as
+// invalid, or ignores the write, the agent opens the quiet hold CodePersonUnknown. The next Update applies the binding's
 // model.PersonPolicy and closes the hold. The policy may name a fallback user, who is assigned in place of an unknown person.
+//
+// A substitute is whatever the agent writes in place of an unknown person: the fallback user, the previous assignee, or nobody. An
+// unassignment is a version that empties the field.
 
 // codeUnidentified marks, in the journal, a local person who cannot be sent.
 const codeUnidentified = "person.unidentified"
@@ -87,8 +90,9 @@ func reportUnknownPerson(p *FieldPlanner, h model.Hold) (opened bool) {
 }
 
 // RejectPerson handles a create or update that the system has rejected with fault, and reports whether the cause is a person. The
-// caller must then repeat the write, which leaves out that person.
+// caller must then retry the write, which leaves out that person.
 func RejectPerson(p *FieldPlanner, in *Intent, fault *model.Fault) (handled bool) {
+	// Taken means that another record has a value that must be unique, so the system does know that value.
 	if fault.Class != connectors.ClassInvalid || fault.Taken {
 		return false
 	}
@@ -128,6 +132,7 @@ func planPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register
 		reportUnknownPerson(p, h)
 	}
 	var writes model.Tuple
+	// The hold's Value is the user whom the system removed when it ignored the write; see holdDroppedPerson.
 	switch user, write := (UnknownPerson{Policy: personPolicy(p, f), Empty: isEmpty(observed), Removed: h.Value}).Decide(); {
 	case write && user == "":
 		writes, _ = p.Sys.Binding.Put(f, value.Null(), p.Rec.Fields) // with a problem, the field stays as it is
@@ -187,7 +192,9 @@ type Unassignment struct {
 	Seen bool
 }
 
-// Clears reports whether the local field is emptied too. A site's own person stays.
+// Clears reports whether the local field is emptied too. The fallback user is always removed, because that user only stood in for
+// the other site's person. A person who was kept before is this site's own, and stays. Any other person is removed if the agent
+// wrote that person, or if the other site's users saw whom they were removing.
 func (u Unassignment) Clears() bool { return u.Fallback || !u.Kept && (u.Received || u.Seen) }
 
 // seenByAuthor reports whether the system in which the unassignment r was made had shown the person of an earlier version.
@@ -196,6 +203,7 @@ func (u Unassignment) Clears() bool { return u.Fallback || !u.Kept && (u.Receive
 // fact: it sends its unassignments with a base that has no origin.
 func seenByAuthor(p *FieldPlanner, r *Register, version crdt.OpID) bool {
 	base := r.Op.Base
+	// base.Pred is the version that the unassignment has directly replaced, or zero if its author had seen none.
 	if version.IsZero() || version == base.Pred {
 		return !base.Pred.IsZero()
 	}
@@ -210,6 +218,7 @@ func keepPerson(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register
 	version := p.VersionOf(&r.Register)
 	sh := p.Shadow.Fields.Get(f)
 	setUnshared(p, f, observed, version, sh.Unshared)
+	// max turns PersonShared into PersonKept, and leaves PersonFallback as it is.
 	setPersonState(p, f, max(sh.Person, shadow.PersonKept), unknown)
 	p.Note(f, journal.KeptPerson, version.ID, "")
 	if len(p.Conflicts) > 0 {
@@ -327,10 +336,14 @@ func hasUnmappedPerson(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 // differs from the shadow, but the history has no new change. Such a difference is not an edit.
 func addressHidden(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	sh, locals := p.Shadow.Fields.Get(f), p.Locals(f)
+	// The history decides only if the field has a shadow, no edit is waiting for its user to stop typing, and the system was not
+	// restored from a backup.
 	historyDecides := sh.Observed != "" && sh.Debounce == nil && !p.RestoreAccepted && p.HasHistory(locals)
 	if !historyDecides || !hasUnmappedPerson(p, f, observed) {
 		return false
 	}
+	// HistoryID is the history mark: the newest history entry at the last read. The loop looks for a change of f after it. marked
+	// is true if the history reaches back to that entry, so that no change can be missing.
 	marked := p.Shadow.HistoryID == ""
 	for _, c := range slices.Backward(p.Rec.History) {
 		if c.ID == p.Shadow.HistoryID && c.ID != "" {

@@ -56,7 +56,7 @@ func (p *Planner) Finish() (actions []Action, edited []crdt.RecordID, err error)
 	return actions, edited, p.err
 }
 
-// Life returns the lifecycle register of a shared record.
+// Life returns the lifecycle register of a shared record, which says whether the record is live or deleted.
 func (p *Planner) Life(id crdt.RecordID) crdt.Register {
 	return p.Desired(p.KeyOf(id, crdt.FieldLifecycle))
 }
@@ -77,7 +77,8 @@ func (p *Planner) SharingEnd(key crdt.Key, except string) *crdt.Op {
 	return p.Env.SharingEnd(p.Keys(), p.Registers(key), except)
 }
 
-// Keys returns the keyring, together with the value keys that were disclosed to this site.
+// Keys returns the keyring, together with the value keys that were disclosed to this site. A value key opens a single value, which
+// was sealed with a key of the pact that this site lacks.
 func (p *Planner) Keys() *keyring.Keyring {
 	if p.keys == nil {
 		p.keys = p.Config.Keyring.WithValueKeys(func(key crdt.Key) (ops []crdt.Op, _ error) {
@@ -106,7 +107,7 @@ func Prevails(p *FieldPlanner, r *crdt.Register) bool {
 }
 
 // LacksKeys reports whether the agent lacks the encryption key for one of a record's registers. Only the registers for which
-// [Env.AffectsSync] is true count.
+// [Env.AffectsSync] is true count. KeyWaits counts such registers in the whole pact, so the search is skipped if there are none.
 func (p *Planner) LacksKeys(id crdt.RecordID) bool {
 	r := p.Registers(p.KeyOf(id, ""))
 	return p.KeyWaits.GetAll() > 0 && slices.ContainsFunc(r.Received.Fields(p.AffectsSync), func(f crdt.Field) bool {
@@ -140,14 +141,15 @@ func (p *Planner) EditShadow() *shadow.Record {
 // Transition moves the shadow to its next state, for example from synced to detached after a delete. Package shadow has the table.
 func (p *Planner) Transition(trigger shadow.Trigger) {
 	p.fail(p.EditShadow().Apply(trigger))
+	// The other sites are told that the record is no longer shared.
 	if trigger == shadow.OnRestricted || trigger == shadow.OnLeftScope {
 		p.Do(MarkUnshared{p.Shadow.ID})
 	}
 }
 
 // Link links the local record with the given key to the shared record p.ID, and gives the planner a new shadow. generation is the
-// agent's generation, or 0 if the fields must be recovered as after a lost store. A link grants nothing by itself: the record syncs
-// only while [Admit] admits it.
+// agent's generation, or 0 if the fields must be recovered as after a lost store. A link grants nothing by itself: the record
+// syncs only while [Admit] finds it in scope.
 func (p *Planner) Link(key connectors.Key, generation uint64) {
 	b := p.BindingOf(p.System)
 	p.Shadow = &shadow.Record{ID: p.ID, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}

@@ -12,16 +12,21 @@ import (
 )
 
 // This file handles a record that is read for the first time after an administrator has changed the binding.
+//
+// Terms: a binding's revision identifies one state of the binding, and a field's rule is the part of the binding that maps that
+// field. A paired value is a status that two systems of one site map directly to each other; see pairs.go. An outgoing hold keeps
+// a local edit from being sent.
 
-// Rebind compares a record again if it was last synced under another revision of the binding, because its local values may now
-// map to different pact values. It emits ops only for the fields that now map differently, and never for a field whose rule is
-// unchanged. in is the record's open write, or nil.
+// Rebind compares a record again if it was last synced under another revision of the binding, because its local values may now map
+// to different pact values. It emits ops only for the fields that now map differently, and never for a field whose rule is
+// unchanged. The intent in is the record's open write, or nil.
 func Rebind(p *FieldPlanner, in *Intent) {
 	revision := p.Sys.Binding.Revision()
 	if p.Shadow.Binding == revision {
 		return
 	}
 	p = newPass(p)
+	// If the old revision is unknown, no field is converted again.
 	known, oldRules := p.Shadow.Binding != 0, p.Shadow.Rules
 	next := p.EditShadow()
 	next.Binding, next.Rules = revision, model.RuleDigests(p.BindingOf(p.System))
@@ -71,6 +76,8 @@ func hasNewRule(p *FieldPlanner, f crdt.Field, oldRules string) bool {
 // brake stays until an operator resolves it.
 func closeMappingHold(p *FieldPlanner, f crdt.Field) {
 	h, ok := fieldHold(p, f)
+	// Among the outgoing holds, a binding can fix only the holds of values that it could not convert, whose codes begin with
+	// "value.".
 	if !ok || h.Outgoing && !strings.HasPrefix(h.Code, "value.") {
 		return
 	}
@@ -105,6 +112,7 @@ func remapField(p *FieldPlanner, f crdt.Field, newRule bool) {
 		return
 	}
 	val, problem := p.Sys.Binding.Get(f, observed)
+	// The system did not know the pact's person, and so has its own person, the fallback user or nobody. That value is never sent.
 	if newRule && sh.PartnerHasOwn && sh.Person != shadow.PersonShared {
 		if sh.Person == shadow.PersonFallback || isEmpty(observed) {
 			// The new rule may find a local user for the pact's person, so Update writes that person again.
@@ -149,6 +157,9 @@ func applyNewRule(p *FieldPlanner, f crdt.Field, observed model.Tuple, val, want
 		setSynced(p, f, observed, shadow.Version{})
 		return
 	}
+	// The local values still fit wanted in four cases: wanted is a paired value, they are listed as one of its forms, writing
+	// wanted would not change them, or they converted to wanted before a status was renamed. They are sent all the same if another
+	// system needs them as a paired value.
 	stays := isOwnValue(p, f, wanted) || standsFor(p, f, observed, wanted) || needsNoWrite(p, f, wanted, observed) ||
 		convertedBeforeRename(p, f, observed, wanted)
 	if stays && !isPairAwaited(p, f, observed) && !resendsPair(p, f, observed, wanted) {

@@ -16,6 +16,11 @@ import (
 //
 // Without a shadow, a local value that differs from the pact may be a user's edit, which must be sent. It may also be merely
 // outdated, and must then be overwritten. The evidence is the record's shadow digest and the system's history.
+//
+// Terms: a history mark is the ID of the newest entry in a record's history at an earlier read, so the entries after it are new. A
+// table may keep a position in place of shadow digests, and a digest that is derived from a position is Positional. A shadow
+// without a version makes Update write the pact's value. An edit without a base counts as concurrent with the pact's version. To
+// normalize is to change only the form of a value, as when a system trims a title.
 
 // recoverField decides whether a field whose shadow was lost is outdated or was edited, and captures the edit. val is the pact
 // value of the local values observed, and want is the pact's current version. recoverField returns false if the shadow was not
@@ -39,6 +44,7 @@ func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value
 			mark = saved.HistoryID
 		}
 		h := historySince(p, locals, mark)
+		// The agent's own write is later than the shadow digest, so only the changes after that write count.
 		if h.wrote {
 			known, edited = true, h.edited
 		} else if _, element := f.ElementOf(); element && !h.edited {
@@ -51,6 +57,7 @@ func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value
 				sawWant = sawWant || mapsTo(p, f, InitialValues(h.later[i:], locals, observed), want)
 			}
 		}
+		// The field has had the pact's value, and was changed afterward.
 		if !known && sawWant {
 			known, edited = true, true
 		}
@@ -59,7 +66,8 @@ func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value
 		return true
 	}
 	if !known && saved.Positional && !want.IsZero() && !prevails(p, f, observed) {
-		// The table's position says nothing about the field, so the value is an older version, or an edit of an older version.
+		// The table's position says nothing about the field, so the value is an older version, or an edit of an older version. It
+		// is overwritten, but kept for an operator. An unsubscribe, which prevails, is never given up in this way.
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedOwnAccount)
 		return true
 	}
@@ -69,8 +77,10 @@ func recoverField(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value
 	case !edited:
 		restoreShadowField(p, f, observed, was, want)
 	case sawWant && !want.IsZero():
+		// The user has seen the pact's version, so the edit replaces it without a conflict.
 		emitEditOver(p, f, observed, val, want, when)
 	default:
+		// It is unknown what the user has seen, so the edit gets no base.
 		emitEdit(p, f, observed, val, editBase{}, when)
 	}
 	return true
@@ -89,10 +99,12 @@ func recoverColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val valu
 	switch shared, readable := want.readable(); {
 	case !readable, needsNoWrite(p, f, shared, observed):
 		return false
-	case want.Op.Author == life.Op.Author && want.Op.Seq < life.Op.Seq && want.Op.Base == (crdt.Base{}): // the row began with this version
+	case want.Op.Author == life.Op.Author && want.Op.Seq < life.Op.Seq && want.Op.Base == (crdt.Base{}):
+		// The row began with this version: the agent that shared the row sent it before the lifecycle register, and without a base.
 		emitEditOver(p, f, observed, val, want, when)
 	case p.ShadowDigest().Positional && want.Op.Stamp.Millis()+p.Self.AheadMillis > p.Recovery.GetLastMark():
-		// The pact's version is newer than the agent's last write to the table.
+		// The pact's version is newer than the agent's last write to the table. The table's last mark gives the time of that write
+		// on the agent's clock, and AheadMillis converts the stamp to that clock.
 		return false
 	default:
 		setShadow(p, f, shadow.Field{Version: p.VersionOf(&want.Register)})
@@ -123,9 +135,12 @@ func recoverUnresolved(p *FieldPlanner, f crdt.Field, observed model.Tuple, prob
 	want := desiredRegister(p, f)
 	switch was, known := saved.Field(f); {
 	case known && was.HasValues(shadow.ValuesOf(observed)), !known && isUntouchedCopy(p.Rec):
+		// Nobody has edited the field.
 		restoreShadowField(p, f, observed, was, want)
 		return
 	case known && was.HasVersion(&want.Op):
+		// The field had the pact's version. With that version and no values in the shadow, the local value is an edit on top of
+		// it.
 		setSynced(p, f, nil, p.VersionOf(&want.Register))
 	default:
 		markAsUnbasedEdit(p, f, observed)
@@ -152,6 +167,8 @@ func markAsUnbasedEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 // Unless the field already has the version want, Update then writes that version. If the field has this agent's losing edit of an
 // open conflict, the pact's conflict policy applies to that edit again.
 func restoreShadowField(p *FieldPlanner, f crdt.Field, observed model.Tuple, was model.ShadowDigestField, want *Register) {
+	// The digest does not have these values, so their version is unknown. If an automation has set them, they are kept for an
+	// operator when Update overwrites them.
 	if !was.HasValues(shadow.ValuesOf(observed)) {
 		var why shadow.Unshared
 		if last, ok := lastChangeOf(p, f); ok && last.Actor.Automation {
@@ -208,6 +225,8 @@ func ReplayForgottenWrites(p *FieldPlanner, open *Intent) {
 		}
 		h := historySince(p, locals, p.Shadow.HistoryID)
 		written := InitialValues(h.later, locals, observed)
+		// A replay is needed only if the agent has updated the field since the last read, somebody has changed it afterward, and
+		// the shadow lacks the values that the agent wrote.
 		if !h.wrote || h.created || len(h.later) == 0 || sh.Observed.Equal(written) {
 			continue
 		}
@@ -243,8 +262,8 @@ type fieldHistory struct {
 	replaced bool
 }
 
-// historySince summarizes the changes of locals after the history entry mark. If mark is
-// empty or unknown, it begins with the record's creation.
+// historySince summarizes the changes of locals after the history mark. If that mark is empty or unknown, it begins with the
+// record's creation.
 func historySince(p *FieldPlanner, locals []string, mark string) fieldHistory {
 	start := indexOfMark(p.Rec.History, mark) + 1
 	var h fieldHistory
@@ -257,6 +276,7 @@ func historySince(p *FieldPlanner, locals []string, mark string) fieldHistory {
 		case c.Actor.Self:
 			h = fieldHistory{wrote: true, wroteAt: c.At}
 		default:
+			// A normalization follows the agent's write closely, and changes only the form of the text.
 			normalized := c.At.Sub(h.wroteAt) <= model.EchoWindow && model.NormalizeText(c.Old).Equal(model.NormalizeText(c.New))
 			unshared := h.wrote && c.Actor.Automation && (normalized || !sharesAutomations(p))
 			h.later, h.edited, h.replaced = append(h.later, c), h.edited || !unshared, h.replaced || !normalized
@@ -269,6 +289,8 @@ func historySince(p *FieldPlanner, locals []string, mark string) fieldHistory {
 // The field then goes through initial sync. So a column that is dropped and added again does not clear the values at other sites.
 // dropped is true if there may have been such a field.
 func ForgetRecreatedFields(p *FieldPlanner) (dropped bool) {
+	// A system numbers its fields in the order in which they were added. So a serial above the highest known serial is a new
+	// field.
 	known, newest := p.Shadow.FieldSerial, 0
 	for _, serial := range p.Rec.FieldSerials { // in any order
 		newest = max(newest, serial)

@@ -36,7 +36,7 @@ type TextEdit struct {
 }
 
 const (
-	// minCutRunes is how many characters make a cut, if an edit removes words without adding any.
+	// minCutRunes is how many characters make a cut (see [TextCut]), if an edit removes words without adding any.
 	minCutRunes = 7
 	// minCutWords is by how many words a rewording must shorten a text to be a cut.
 	minCutWords = 8
@@ -89,13 +89,16 @@ func CompareTexts(before, after string) TextEdit {
 	if len(lost) == 0 {
 		return edit
 	}
+	// A corrected typo removes nothing, so only the words that are really gone count.
 	gone, added := dropRespelled(lost, gained)
 	switch {
 	case len(maskPattern.FindAllStringIndex(after, -1)) > len(maskPattern.FindAllStringIndex(before, -1)) || countMarks(after) > countMarks(before),
 		slices.ContainsFunc(gone, word.isCredential),
 		len(cardNumber.FindAllStringIndex(before, -1)) > len(cardNumber.FindAllStringIndex(after, -1)):
+		// The text has more masks than before, or has lost a credential or a card number.
 		edit.Loss = TextConcealed
 	case isCut(gone, added, len(old)), len(gone) > 0 && loginHint.MatchString(before):
+		// Much is gone, or any word is gone from a text about signing in, where that word may be the password.
 		edit.Loss = TextCut
 	}
 	return edit
@@ -111,18 +114,22 @@ func isCut(gone, added []word, total int) bool {
 	for _, w := range gone {
 		runes += utf8.RuneCountInString(w.text)
 	}
+	// A number or an address that is gone is a mere correction if another number or address has taken its place.
 	replaced := func(is func(word) bool) bool { return !slices.ContainsFunc(gone, is) || slices.ContainsFunc(added, is) }
 	lostIdentifier := !replaced(word.isNumber) || !replaced(word.isAddress)
 	onlyRemoved := len(added) == 0 && runes >= minCutRunes
 	muchShorter := len(gone)-len(added) >= minCutWords
+	// More than two thirds of the words are gone.
 	mostlyGone := len(gone) > 2 && 3*len(gone) > 2*total
 	return lostIdentifier || onlyRemoved || muchShorter || mostlyGone
 }
 
 // splitWords returns the words of a text, without its masks.
 func splitWords(text string) []word {
+	// Drop the masks and Markdown's backslashes, and make each character of a script without spaces a word of its own.
 	text = unspaced.ReplaceAllString(strings.ReplaceAll(maskPattern.ReplaceAllString(text, " "), `\`, ""), " $0 ")
 	spans := wordPattern.FindAllStringIndex(text, -1)
+	// name is the index of the last word that may introduce a credential, or -1.
 	words, name := make([]word, len(spans)), -1
 	for i, span := range spans {
 		w := &words[i]
@@ -204,6 +211,8 @@ func (w word) isAddress() bool { return strings.Contains(w.text, "@") }
 // isCredential reports whether w is introduced as a credential, or is made like a password.
 func (w word) isCredential() bool {
 	_, size := utf8.DecodeRuneInString(w.text)
+	// unusual is true for a capital after the first letter, or a special character. mixed is true for digits among lower-case
+	// letters, unless a dot suggests a file or host name.
 	unusual := strings.ContainsFunc(w.text[size:], unicode.IsUpper) || strings.ContainsAny(w.text, "@$&!#%^")
 	mixed := w.has(unicode.IsDigit) && w.has(unicode.IsLower) && !strings.Contains(w.text, ".")
 	followsName := w.named && (w.isNumber() || unusual && w.has(unicode.IsLower))

@@ -17,6 +17,10 @@ import (
 //
 // A reference is a local key in a system, and a record ID in the pact. refBinding translates between the two forms, so the other
 // rules treat a reference like any value. If the target is not linked yet, the field is held and waits for the target.
+//
+// Terms: an item of a field is one entry of a structured list, such as a line of an order, and its parts are its values, such as
+// the product. (A model.Item is something else: the name of a record in the work queue.) A listing is a system's answer to a poll
+// for changed records.
 
 // Place is a record in one of the agent's systems. Its item is a model.RecordItem for a shared
 // record, or a model.KeyItem for a local one.
@@ -179,7 +183,8 @@ func (b *refBinding) translate(f crdt.Field, v value.Value, resolve resolver) (o
 	return out, missing
 }
 
-// Merge implements Merger if the wrapped binding does, and otherwise calls Get.
+// Merge implements [model.Merger] if the wrapped binding does, and otherwise calls Get. A field with references always goes
+// through Get, which translates them.
 func (b *refBinding) Merge(f crdt.Field, had value.Value, before, after model.Tuple) (value.Value, *model.Problem) {
 	if field, ok := b.pact.Field(f); ok && len(field.Refs()) == 0 {
 		if m, ok := b.Binding.(model.Merger); ok {
@@ -189,8 +194,9 @@ func (b *refBinding) Merge(f crdt.Field, had value.Value, before, after model.Tu
 	return b.Get(f, after)
 }
 
-// ForeignKey is a mapped field that holds the primary key of a row in System. The target row is named by the natural ID of its
-// primary key (see [Env.NaturalID]), in place of a record ID. Package links has the rules for sharing and creating such rows.
+// ForeignKey is a mapped field that holds the primary key of a row in System. Unlike a reference, it is not translated: the pact
+// has the key's value. To look up the target row, the agent hashes that value with the pact's ID key. The hash is called a natural
+// ID, and is the same at every site; see [Env.NaturalID]. Package links has the rules for sharing and creating such rows.
 type ForeignKey struct {
 	Field  *pact.Field
 	System string
@@ -264,8 +270,8 @@ func (b *refBinding) target(at Place) Target {
 	return target
 }
 
-// Get implements Binding, and translates local keys to record IDs. If a target is not shared, Get requests it and returns a
-// problem.
+// Get implements Binding, and translates local keys to record IDs. If a target is not shared, Get asks to have it read and shared,
+// and returns a problem.
 func (b *refBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	v, problem := b.Binding.Get(f, local)
 	if problem != nil {
@@ -298,7 +304,8 @@ func (b *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Val
 			return value.Null(), &missingTarget{place: SharedPlace(system, target.ID), Target: target}
 		}
 		if IsOrdered(b.pact, ref) {
-			// The referrer is indexed now, because the write may take effect before a read shows it.
+			// The agent keeps an index of the referrers of each target, so that it deletes a target only after them. Reads fill
+			// that index, but this write may take effect before a read shows it. So the referrer is added now.
 			b.planner.Do(IndexReferrer{LocalPlace(system, target.Key), b.referrer})
 		}
 		return value.Text(string(target.Key)), nil
@@ -312,18 +319,24 @@ func (b *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Val
 	return b.Binding.Put(f, v, local)
 }
 
-// unresolved returns the problem of a field with a missing target. The hold is usually quiet. It alerts an operator if the target
-// is ambiguous. It also alerts if the target is essential, has another record type, and is not about to be linked.
+// unresolved returns the problem of a field with a missing target. The caller opens a hold for the problem. If the problem has
+// Keep, that hold is quiet, and otherwise it alerts an operator.
 func (b *refBinding) unresolved(m *missingTarget, message string) *model.Problem {
 	name := m.place.Describe(b.pact.Target(m.ref.Ref))
 	switch {
 	case m.Ambiguity != "":
+		// Two local records have the target's natural key. The hold alerts, because the agent cannot choose between them.
 		return &model.Problem{Code: model.CodeRefUnresolved, Message: "the field refers to " + name + ", which " + m.Ambiguity}
 	case m.place.System == b.referrer.System:
+		// A target in the referrer's own system has the referrer's record type, like the parent of a ticket; see [TargetSystem].
+		// Its hold is always quiet.
 		return &model.Problem{Code: model.CodeRefUnresolved, Message: message, Keep: true}
 	case m.Underway:
+		// The agent is about to link the target. If that work stalls, the referrer is queued again, so that its hold can alert.
 		b.planner.Do(Await{m.place.Until(wait.Stalled), b.referrer})
 	}
+	// The target has another record type, like the customer of an order. The hold alerts only if the referrer is unusable without
+	// the target, and the agent is not about to link the target.
 	return &model.Problem{Code: model.CodeRefUnresolved, Message: message + " (" + name + ")", Keep: m.Underway || !m.ref.IsEssential(), Transient: m.Underway}
 }
 
@@ -351,6 +364,9 @@ type Dependency struct {
 // message. The hold is quiet if the wait is expected to end by itself.
 func (p *Planner) AwaitDependency(h model.Hold, d *Dependency) {
 	referrer := SharedPlace(p.System, h.Record)
+	// An unlinked local record must be queued by its local key. Its hold is stored under [Planner.LocalID], which may differ from
+	// p.ID. If the two IDs are equal, the signs are that the record has no shadow and that the hold is outgoing: it keeps local
+	// values from being sent. A shared record that awaits its create has no shadow either, but its hold is not outgoing.
 	if h.Record != p.ID || p.Shadow == nil && h.Outgoing {
 		referrer = LocalPlace(p.System, h.Key)
 	}

@@ -19,6 +19,12 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file reads the registers of a record: it finds the current version of each register, and decrypts and validates its value.
+//
+// Terms: a record's lifecycle register says whether it is live or deleted. A counter is the sum of a baseline, which is its first
+// value, and one share for each author. A version's digest is a hash of its op. Two shared records can be merged if they describe
+// the same thing, such as one person.
+
 // Registers has the registers of one record or entry. A register may have a received version, which the feed has delivered, and
 // pending ops of this agent. The newest among them is the desired version, which the systems should have.
 type Registers struct {
@@ -126,6 +132,7 @@ func (r *Registers) MergeTarget(keys *keyring.Keyring, p *pact.Pact) (target crd
 		return target, false
 	}
 	v, unreadable := keys.Open(&merge.Op)
+	// A record is always merged into a record with a smaller ID, so merges cannot form a cycle.
 	if b := v.AsBytes(); len(b) == len(target) && bytes.Compare(b, r.Key.Record[:]) < 0 {
 		target = crdt.RecordID(b)
 	}
@@ -135,8 +142,8 @@ func (r *Registers) MergeTarget(keys *keyring.Keyring, p *pact.Pact) (target crd
 
 // SharingEnd returns the op that ended the sharing of a record or entry, or nil if it is still shared.
 //
-// That op is the record's delete, or the mark that the record's original system has set in a [crdt.UnsharedField]. Among several
-// such ops, SharingEnd returns the op with the lowest pact version. except names a system of this site whose mark does not count,
+// That op is the record's delete, or the flag that the record's original system has set in a [crdt.UnsharedField]. Among several
+// such ops, SharingEnd returns the op with the lowest pact version. except names a system of this site whose flag does not count,
 // or is "".
 func (e *Env) SharingEnd(keys *keyring.Keyring, r *Registers, except string) (end *crdt.Op) {
 	life := r.Desired(crdt.FieldLifecycle)
@@ -146,7 +153,7 @@ func (e *Env) SharingEnd(keys *keyring.Keyring, r *Registers, except string) (en
 	p := e.Config.Pacts[r.Key.Pact]
 	for _, f := range r.Fields(crdt.Field.IsUnshared) {
 		mark := r.Desired(f)
-		// The mark of a removed member counts only on that member's own records.
+		// The flag of a removed member counts only on that member's own records.
 		counts := p.IsMember(mark.Op.Author.Site) || mark.Op.Author.Site == life.Op.Author.Site
 		if !counts || f == crdt.UnsharedField(e.Config.Site, except) {
 			continue

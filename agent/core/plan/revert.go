@@ -10,6 +10,9 @@ import (
 // This file handles reverts. A revert writes the local values in a field's shadow over the values in the system. It undoes an
 // automation's change, or restores a user's value that cannot be sent, and that the agent's write has replaced. Capture starts a
 // revert with startRevert, and Update plans its write with planRevert.
+//
+// An automation is a rule of the system that changes records by itself. During a revert, the shadow keeps the values to write
+// back, and its Reverting has a hash of the values that are to be replaced.
 
 // maxReverts limits how often a field is written back between two other writes.
 const maxReverts = 3
@@ -20,8 +23,8 @@ func startRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	SetInMap(&p.pass.unsettled.Reverts, f, p.Shadow.Field(f).Observed.Tuple())
 }
 
-// restoreOverwritten makes [Capture] start a revert of f. observed has the values of the agent's own write, and users has the
-// user's values that this write has replaced. The revert writes the user's values back.
+// restoreOverwritten makes [Capture] start a revert of f. observed has the values of the agent's own write, and the parameter
+// users has the user's values that this write has replaced. The revert writes the user's values back.
 func restoreOverwritten(p *FieldPlanner, f crdt.Field, observed, users model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Observed.Equal(observed) && !model.EqualTuple(observed, users) {
@@ -48,13 +51,13 @@ func planRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register
 		return w, false
 	}
 	if isUnevenUnsubscribe(p, f) {
-		// Several rows stand behind the record, and some lack its unsubscribe. The write changes only these rows. It has no
-		// limit, because each new row needs such a write.
+		// Several rows stand behind the record, as for a person who is both a lead and a contact, and some lack its unsubscribe.
+		// The write changes only these rows. It has no limit, because each new row needs such a write.
 		return FieldWrite{Before: observed, Writes: p.pass.unsettled.Reverts[f], Version: sh.Version}, true
 	}
 	hold := model.Hold{Field: f, Version: r.Op.ID()}
-	// The limit applies to a consent, and in a system that does not share the changes of automations. Other reverts end by
-	// themselves; see inspectAutomated.
+	// The limit applies to a consent, such as a newsletter subscription (isRanked), and in a system that does not share the
+	// changes of automations. Other reverts end by themselves; see inspectAutomated.
 	if sh.Reverts >= maxReverts && (!sharesAutomations(p) || isRanked(p, f)) {
 		sh.Reverts = maxReverts - 1 // a retry writes once more
 		setShadow(p, f, sh)
@@ -76,6 +79,8 @@ func planRevert(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register
 		openFieldHold(p, hold)
 		return w, false
 	}
+	// The automation's value is kept for an operator. That is needless if it means the same as the pact's value, or is only a
+	// status that the revert passes on its way through a workflow.
 	if !atIntermediateStatus(p, f, observed) && !mapsTo(p, f, observed, r) {
 		p.Note(f, journal.Echo, r.Op.ID(), "echo.reverted")
 		keepOverwritten(p, f, observed, automationReason(p))
@@ -111,6 +116,7 @@ func ResetReverts(p *Planner) {
 // closeRevertHold closes the hold of a failed revert once a user has set the field back.
 func closeRevertHold(p *FieldPlanner, h *model.Hold) {
 	sh := p.Shadow.Fields.Get(h.Field)
+	// The hold of a revert is incoming, and names the version that the shadow already has. It stays while the revert is still due.
 	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || p.pass.unsettled.Reverts[h.Field] != nil {
 		return
 	}
@@ -132,6 +138,7 @@ func holdOverridden(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.
 
 // versionBefore returns the version that f has if the write w had no effect.
 func versionBefore(p *FieldPlanner, f crdt.Field, w FieldWrite) shadow.Version {
+	// After a failed revert, the local values no longer represent the shadow's version.
 	if isRevert(p, f, w) {
 		return shadow.Version{}
 	}

@@ -25,6 +25,10 @@ import (
 //
 // For example, a price changed from 10 to 12 at mark 50, and the database now has mark 40. A price of 10 then means that the
 // database has missed the change, and a price of 15 is a later write.
+//
+// Marks follow the agent's clock, so they can be compared with times in milliseconds. The kept mark is the mark that the database
+// still has. The first lost mark and the lost mark are the oldest and the newest mark that it has lost. A failover is the takeover
+// by a standby, as opposed to the restore of a backup. A counter's delta is the amount by which its number has changed.
 
 const (
 	// recentPast is how long a field's past keeps a value.
@@ -61,6 +65,7 @@ func pastAfterChange(p *FieldPlanner, f crdt.Field, old *shadow.Field, next shad
 	change.Value = fingerprintOf(p, f, old.Observed)
 	list := append(old.Past.List(), change)
 	limit := maxPastValues / max(len(p.Sys.Binding.Fields()), 1)
+	// Drop the oldest values while the field has more than its share, or they are no longer recent.
 	for len(list) > minPastValues && (len(list) > limit || p.Now-list[1].AtMillis > recentPast.Milliseconds()) {
 		list = list[1:]
 		// The oldest element now stands for all earlier changes, so its value is unknown.
@@ -79,14 +84,16 @@ func changeOfRead(p *FieldPlanner, byAgent bool) shadow.PastValue {
 	if change.Mark = p.Rec.Mark; byAgent {
 		return change
 	}
-	// If the row has no time, the last listing stands in. That happens when the read has overtaken the database's log.
+	// If the row has no time, the last listing stands in. That happens when the read has overtaken the database's log. A listing
+	// is a poll for changed rows. Without a log, the change may be up to one interval between polls older.
 	committed := p.State.GetListedMillis()
 	if at := cmp.Or(model.Millis(p.Rec.Updated), model.Millis(p.Rec.Logged)); at != 0 {
 		committed = min(at-p.ClockAhead.Milliseconds(), p.Now)
 	} else if !p.Sys.Capabilities.Log {
 		committed -= p.Sys.IdlePoll.Milliseconds()
 	}
-	// An agent that lags also takes that much longer to commit a mark, so the lag is subtracted once more.
+	// An agent that lags also takes that much longer to commit a mark, so the lag is subtracted once more. The result is at least
+	// 1, because 0 stands for the agent's own write.
 	lag := p.Now - committed
 	change.CommittedMillis = max(1, committed-lag)
 	return change
@@ -130,7 +137,9 @@ func (r Rollback) WasReadLate(v shadow.PastValue) bool {
 	if r.GetFailover() {
 		limit = lateAfterFailover
 	}
+	// changeOfRead has subtracted the lag twice, so the difference is halved.
 	lag := (v.AtMillis - v.CommittedMillis) / 2
+	// A user has made the change, the agent has read it late, and it may have been committed before the first mark that was lost.
 	return v.CommittedMillis != 0 && lag > limit.Milliseconds() && v.CommittedMillis <= cmp.Or(r.GetFirstLostMark(), r.GetLostMark())
 }
 
@@ -180,7 +189,7 @@ const (
 	CauseUnknownSum
 )
 
-// A Finding is the result of [ExplainField].
+// A Finding explains the value of one field. It is the result of [ExplainField].
 type Finding struct {
 	Cause Cause
 	// Before is the field's value when the database went back, or "" if that is unknown.
@@ -197,6 +206,8 @@ func ExplainField(p *FieldPlanner, r Rollback, f crdt.Field) Finding {
 		return Finding{}
 	}
 	now, isCounter := fingerprintOf(p, f, shadow.ValuesOf(observed)), model.IsCounter(p.Pact, f)
+	// An earlier read has held the field or its row, and has noted the field's value in Restored. Any other value is a later
+	// write.
 	if IsHeldAsMissed(p, f) || IsRowHeldAsMissed(p) && sh.Restored != "" {
 		if now == sh.Restored {
 			return Finding{Cause: CauseMissed, Before: now}
@@ -213,6 +224,8 @@ func ExplainField(p *FieldPlanner, r Rollback, f crdt.Field) Finding {
 		return Finding{}
 	}
 	found := Finding{Cause: CauseRewritten, Before: missed[0].Value, SyncedMillis: missed[0].AtMillis}
+	// certain is true if the database surely had the value Before when it went back. beforeUnknown is true if it may have had a
+	// value that the agent does not know.
 	certain := found.Before != "" && !r.mayHaveKept(missed[0])
 	beforeUnknown := found.Before == "" || r.WasReadLate(missed[0])
 	switch {
@@ -220,8 +233,11 @@ func ExplainField(p *FieldPlanner, r Rollback, f crdt.Field) Finding {
 		// A counter may have been written all the same, because later deltas may add up to the same number as the missed deltas.
 		found.Cause = causeIf(isCounter && certain && r.GetFailover() && now != found.Before, CauseRewritten)
 	case hadValue(r, missed, now), r.GetFailover() && IsOlderThanShadow(p.Context):
+		// The field has a value from before a missed change, or the whole row is older than at its last read.
 		found.Cause = CauseMissed
 	case beforeUnknown && (isCounter || !r.GetFailover() || !isOnlyChangeSince(p, f)):
+		// The value may be that unknown earlier value. It still counts as a later write after a failover, if the row was written
+		// since its last read and no other field differs. That does not help for a counter, whose delta needs the earlier number.
 		found.Cause = CauseUnknown
 	case isCounter && !certain:
 		found.Cause = CauseUnknownSum

@@ -17,9 +17,12 @@ import (
 // [ExpandSets] builds it. Each element gets a synthetic local field, which has the name of the element's register; see
 // encodeElementValue.
 //
-// An "element" is a register in the pact, and an "item" is a string in the local list. The two may be spelled differently, as
-// when a system stores the element "Needs Review" as the item "needs-review". One element can have several items, and several
-// elements can share one item.
+// An "element" is a register in the pact, and an "item" is a string in the local list. The two may be spelled differently, as when
+// a system stores the element "Needs Review" as the item "needs-review". One element can have several items, and several elements
+// can share one item.
+//
+// An element is present if the pact has it in the set, and absent otherwise. Its local form is the item that the binding writes
+// for it. A system normalizes a field if it changes the spelling of what it stores.
 type expandedBinding struct {
 	model.Binding
 	sys      model.System       // the system before expansion
@@ -165,6 +168,8 @@ func (b *expandedBinding) addShadowElements(p *FieldPlanner) {
 	}
 	for f, field := range p.Shadow.Fields.All() {
 		if e := b.ensureElement(f); e != nil {
+			// The shadow of a recreated record describes the deleted record with the same natural key, and so proves no earlier
+			// sync.
 			e.set.synced = e.set.synced || !p.Recreated
 			text, items := DecodeElementValue(field.Observed.Get(string(f)))
 			if e.oldItems = append(e.oldItems, items...); e.text == "" {
@@ -209,6 +214,8 @@ func (b *expandedBinding) addObservedElements(p *FieldPlanner) {
 //   - An absent element gets the unassigned items that were its items before, or are its respellings.
 //   - An absent element that got no item gets the unassigned items that convert to it.
 func (b *expandedBinding) matchItems(normalizes []string) {
+	// assigned has the items that are taken. Each later pass first collects its items in loose, so that several elements can get
+	// the same item within one pass.
 	assigned, loose := map[string]bool{}, map[string]bool{}
 	assign := func(present bool, matches func(f crdt.Field, e *setElement, item string) bool, mark map[string]bool) {
 		for _, f := range b.fields {
@@ -316,6 +323,7 @@ func (b *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 			c.HistoryFields = append(c.HistoryFields, string(f))
 		}
 	}
+	// Each change of a set in the history also becomes a change of each element that it has added or removed.
 	rec.History = make([]connectors.Change, 0, len(b.rec.History))
 	for _, h := range b.rec.History {
 		for _, f := range recorded[h.Field] {

@@ -20,10 +20,15 @@ import (
 // An item is a string in the local list. Systems normalize elements, so one item may represent several registers, and several
 // items may represent one register. An element's field is null if the element is absent, and otherwise has the element's shared
 // text. If the local items differ from that text, the field is a list of the text followed by the items.
+//
+// A delta is a write that adds and removes items, and leaves the other items alone. Without deltas, the agent must replace the
+// whole list. That is safe only in a conditional write, which fails if the record has changed since its read. An unconfirmed
+// update timed out and was given up, but may still take effect.
 
 // ExpandSets gives p a field for each set element of the record, if the binding has sets. It may
 // be called again after the shadow has changed.
 func ExpandSets(p *FieldPlanner) {
+	// Undo an earlier expansion. wrapRefs then adds the translation of references, which the elements of a set may need too.
 	if b, expanded := p.Sys.Binding.(*expandedBinding); expanded {
 		p.Sys, p.Rec = b.sys, b.rec
 	}
@@ -31,7 +36,8 @@ func ExpandSets(p *FieldPlanner) {
 	if !p.Pact.HasType(pact.FieldType.IsSet) {
 		return
 	}
-	// syncedBefore is always false in a system that has neither update times nor revisions.
+	// syncedBefore is true if the record was captured before under the present binding. It is always false in a system that has
+	// neither update times nor revisions.
 	syncedBefore := p.Shadow != nil && p.Shadow.Binding == p.Sys.Binding.Revision() && (p.Shadow.Updated != 0 || p.Shadow.Revision != "")
 	b := &expandedBinding{Binding: p.Sys.Binding, sys: p.Sys, rec: p.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
 	for _, f := range p.Sys.Binding.Fields() {
@@ -93,6 +99,7 @@ func addIntentElements(p *FieldPlanner, b *expandedBinding) {
 	}
 	for f, w := range in.Fields.All() {
 		if e := b.ensureElement(f); e != nil {
+			// The agent has set the whole set in a create, so any further item is an edit.
 			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
 			e.written = in.State == IntentDone || in.Kind == connectors.WriteCreate
 			if forms, adopted := e.adoptSpelling(w.Writes.Get(string(f))); !adopted && e.set.refs {
@@ -134,6 +141,8 @@ func CollapseSets(rc *Context, w *connectors.Write) (replaces bool) {
 		}
 		if _, forms := DecodeElementValue(w.Fields[name]); len(forms) > 0 {
 			d.Add = append(d.Add, forms...)
+			// The element is a reference whose target has another local key now. The old key goes, unless another element needs
+			// it.
 			for _, observed := range outdatedItems(b, crdt.Field(name)) {
 				if !b.isItemNeeded(e.set, observed) {
 					d.Remove = append(d.Remove, observed)

@@ -10,6 +10,10 @@ import (
 )
 
 // This file compares a read with the record's shadow as a whole, and stores the record's number and revision in the shadow.
+//
+// A record's revision is a value that its system changes with each edit. A listing, which is a poll for changed records, causes a
+// read only if it shows another revision than the shadow has. Some systems use the time of the last edit as the revision. Such a
+// revision is coarse: two edits within one second or minute may share it.
 
 // maxRevisionGranularity is the coarsest resolution assumed for timestamps used as revisions.
 const maxRevisionGranularity = time.Minute
@@ -30,6 +34,7 @@ func SaveRevisionOnly(p *Planner) { p.EditShadow().Revision = ReliableRevision(p
 // revision is a recent timestamp with a coarse resolution.
 func ReliableRevision(p *Planner) string {
 	c := &p.Sys.Capabilities
+	// Each of these capabilities implies that no two states of a record share a revision.
 	exact := c.ExactRevisions || c.Conditional || c.WriteRevision
 	if age := p.systemNow() - model.Millis(p.Rec.Updated); !exact && age < maxRevisionGranularity.Milliseconds() {
 		return ""
@@ -52,8 +57,10 @@ func IsOlderThanShadow(rc *Context) bool {
 		return !Continues(rc.Rec, rc.Shadow.HistoryID)
 	}
 	if rc.Rec.Deleted && len(rc.Rec.History) == 0 {
-		return false // a tombstone has no history
+		return false // the report of a deletion has no history
 	}
+	// A missing entry proves nothing if the system has no history or drops old entries, if the shadow has no history mark (the ID
+	// of the last captured entry), or if this read covers other fields.
 	if c := &rc.Sys.Capabilities; !c.History || c.HistoryExpires || rc.Shadow.HistoryID == "" || hasOtherFields(rc) {
 		return false
 	}
@@ -64,6 +71,7 @@ func IsOlderThanShadow(rc *Context) bool {
 // hides the fields now. The read's history then lacks the entries of these fields too.
 func hasOtherFields(rc *Context) bool {
 	rebound := rc.Shadow.Binding != 0 && rc.Shadow.Binding != rc.Sys.Binding.Revision()
+	// Partial means that the previous read lacked a field too.
 	return rebound || LacksSyncedField(rc) && !rc.Shadow.Partial
 }
 
@@ -88,5 +96,6 @@ func DiffersFromShadow(rc *Context) bool {
 // creation times, as in a SQL table, the last change counts.
 func CreatedAfter(e *Env, rc *Context, r *crdt.Register) bool {
 	created := cmp.Or(model.Millis(rc.Rec.Created), model.Millis(rc.Rec.Updated))
+	// The two subtractions convert the system's clock to the agent's, and then to the hub's, which stamps use.
 	return created != 0 && created-rc.ClockAhead.Milliseconds()-e.Self.AheadMillis > r.Op.Stamp.Millis()
 }

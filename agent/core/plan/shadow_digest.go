@@ -14,6 +14,9 @@ import (
 
 // This file reads what survives the loss of an agent's store: the link registers with their shadow digests, and the position that
 // a table keeps in place of shadow digests. [Planner.ShadowDigest] gives the rules one form for both.
+//
+// A position says that the table had got all versions up to an offset of the feed, and that all its changes up to a point in its
+// log were captured. It lists the records of which neither is known: as unsettled if they have a row, and as unlinked if not.
 
 // IsListed reports whether id is in list, which is one of the sorted lists of record IDs in a table's position.
 func IsListed(list [][]byte, id crdt.RecordID) bool {
@@ -27,8 +30,8 @@ func CameFrom(e *Env, system string, op *crdt.Op) bool {
 }
 
 // WasApplied reports whether a table has had the version r. That is so if the version came from the table, or if the table's
-// position at covers the version. at may be nil. The position does not apply to the records that it lists as unsettled or
-// unlinked, and the caller must check these lists.
+// position (the parameter at, which may be nil) covers the version. The position does not apply to the records that it lists as
+// unsettled or unlinked, and the caller must check these lists.
 func WasApplied(e *Env, feed *localfeed.Feed, system string, r *crdt.Register, at *agentv1.TablePosition) bool {
 	applied := crdt.Position{Epoch: crdt.Epoch(at.GetFeed().GetEpoch()), Offset: crdt.Offset(at.GetFeed().GetOffset())}
 	return CameFrom(e, system, &r.Op) || feed.Lineage.Covers(applied, r.Origin)
@@ -38,6 +41,7 @@ func WasApplied(e *Env, feed *localfeed.Feed, system string, r *crdt.Register, a
 // position cannot tell whether the row has an older version of the field, or a user's edit of that version.
 func shadowDigestAtPosition(p *Planner) *model.ShadowDigest {
 	at, b := p.Recovery.GetPosition(), p.Sys.Binding
+	// The position says nothing if it was stored under another binding, or lists this record as an exception.
 	if at.GetBinding() != b.Revision() || IsListed(at.Unsettled, p.Shadow.ID) || IsListed(at.Unlinked, p.Shadow.ID) {
 		at = nil
 	}
@@ -50,6 +54,7 @@ func shadowDigestAtPosition(p *Planner) *model.ShadowDigest {
 			// The row has had the version. If the binding does not receive the field, only users set the column.
 			was.Version = shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp}
 		}
+		// Unchanged means that the row is as it was at the position, so the lost shadow had its present values.
 		if observed, ok := p.Observed(f); ok && at != nil && p.Rec.Unchanged {
 			was.Observed = shadow.ValuesOf(observed)
 		}
@@ -60,7 +65,8 @@ func shadowDigestAtPosition(p *Planner) *model.ShadowDigest {
 	return c
 }
 
-// Published returns the record's link register and its shadow digest.
+// Published returns the record's link register and the shadow digest in it. The digest is nil unless the register is readable and
+// names this local record.
 func (p *Planner) Published() (out Published) {
 	out.Link = p.LinkRegister(p.Shadow.ID)
 	link, unreadable := p.LinkKey().Open(&out.Link.Op)

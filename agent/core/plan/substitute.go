@@ -33,7 +33,8 @@ func wasSubstituted(p *FieldPlanner, f crdt.Field) bool {
 		return false
 	}
 	last, changed := lastChangeOf(p, f)
-	// Attribute has checked only the new changes. An older change under the agent's account may be a person's edit that was held.
+	// [Attribute], which tells the agent's writes from a person's edits under the same account, has checked only the new changes.
+	// An older change under the agent's account may be a person's edit that was held.
 	return changed && (last.Actor == OwnRule || last.Actor.Self && len(ownAccountChanges(p, last.Field)) > 0)
 }
 
@@ -43,6 +44,7 @@ func wasSubstituted(p *FieldPlanner, f crdt.Field) bool {
 func adoptSubstitute(p *FieldPlanner, f crdt.Field, observed model.Tuple, want *Register) {
 	sh := p.Shadow.Fields.Get(f)
 	version := sh.Version
+	// Neither the earlier nor the present values are the pact's value. Without a version in the shadow, Update writes that value.
 	if !want.IsZero() && !mapsTo(p, f, sh.Observed.Tuple(), want) && !mapsTo(p, f, observed, want) {
 		version = shadow.Version{}
 	}

@@ -8,7 +8,8 @@ import (
 )
 
 // This file merges two concurrent edits of a text. The edits are first aligned with their base by lines. Lines that both edits
-// have changed are then merged by words.
+// have changed are then merged by words. Here, base is the text that both edits started from, and not a version as in the
+// glossary.
 
 // MergeText returns base with the changes of both a and b. If a and b have changed the same words differently, it instead returns
 // the numbers of the affected lines of base, starting at 1. The result does not depend on the order of a and b.
@@ -79,6 +80,7 @@ func mergeTokens(m *align.Matcher, base, a, b []string, clash func(at int, base,
 			out = append(out, clash(at, base, a, b)...)
 		}
 	}
+	// inA[i] is the index in a of the token base[i], or negative if a has not kept that token. inB is the same for b.
 	inA, inB := m.Match(base, a), m.Match(base, b)
 	from, fromA, fromB := 0, 0, 0
 	for i, part := range base {

@@ -63,6 +63,7 @@ func MergeItems(key []crdt.Field, base, a, b []value.Value) (merged []value.Valu
 			add(value.Null(), []string{RemovedParts})
 		}
 	}
+	// The remaining items are new. Two new items without a key are the same only if they are equal.
 	a, b = unpaired(a, inA), unpaired(b, inB)
 	inB = PairItems(key, a, b)
 	for i, item := range a {

@@ -13,6 +13,10 @@ import (
 
 // This file has the rules that only tickets need: closed tickets, ticket numbers, the intro at the top of a copy's description,
 // and the notes that users get about a one-way copy or a deleted ticket.
+//
+// Terms: a copy is a ticket that the agent has created for a ticket in another system, which is its original. The intro names the
+// original and its requester. A note is an internal comment, which customers cannot read. Another sync is a different pact that
+// has the same local ticket.
 
 // IsClosed reports whether the system has closed the linked record for good, according to the record's last read. Nothing new is
 // written to such a record. Its changes are still sent, because the record may be new to the sync, or a user may redact a
@@ -21,6 +25,8 @@ func IsClosed(p *Planner) bool {
 	if p.Rec != nil {
 		return p.Rec.Final
 	}
+	// Without a read, the answer comes from the register in which this system tells the other sites that the record has ended
+	// here.
 	r := p.Desired(p.Key(crdt.AbsenceField(p.Config.Site, p.System)))
 	e, _ := model.ParseEnding(p.Open(&r.Op))
 	return e.Closed
@@ -51,7 +57,8 @@ func requesterOf(p *Planner) wording.Author {
 	case !who.Self:
 		return wording.Author{Name: who.Name, Customer: who.Customer}
 	case hasIntros && len(p.Origin.Links) > 0 && p.ID == p.LocalID():
-		// The ticket is a copy from another sync, so its intro names the real requester.
+		// The agent has created the ticket, another sync has linked it, and it is the original in this pact, because its ID
+		// follows from its local key. So it is a copy from that other sync, and its intro names the real requester.
 		requester := wording.RequesterIn(b.Intro(p.Rec.Fields))
 		requester.Customer = requester.Customer || p.IsCustomersTicket()
 		return requester
@@ -114,6 +121,7 @@ func EndsQuietly(p *Planner, code string) bool {
 	if h, _ := p.Hold(p.ID, ""); h.Code == code {
 		return h.Quiet
 	}
+	// Without NotesEnds the users get no note, so an operator must tell them.
 	if !p.Sys.NotesEnds || p.Allowed.DeleteOut == 0 {
 		return false
 	}

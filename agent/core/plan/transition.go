@@ -16,6 +16,10 @@ import (
 // The agent writes one transition at a time, each as an ordinary write with its own intent. The shadow stores an intermediate
 // status with the version from before the first transition. So Capture sees no edit, and Update sees a newer register and writes
 // the next transition. If a user edits the status meanwhile, that edit is based on the old version.
+//
+// The shadow also has the path (a shadow.Transition): Target is the version to reach, Visited lists the statuses passed so far,
+// and Via is the intermediate status of the latest step. A revert is a write that sets a field back after an automation has
+// changed it.
 
 // nextTransition returns the next write on the path to a version, and records the step in the shadow. toward is the ID of that
 // version, and goal has its local values. For a field without transitions, the result is goal. A path never visits a status
@@ -40,6 +44,7 @@ func nextTransition(p *FieldPlanner, f crdt.Field, toward crdt.OpID, goal model.
 	case !writes.Get(local).Equal(goal.Get(local)):
 		path.Via = writes.Get(local)
 	}
+	// A goal that is reached in a single step needs no path.
 	if sh.Transition != nil || !path.Via.IsNull() {
 		sh.Transition = path
 		setShadow(p, f, sh)
@@ -95,7 +100,7 @@ func holdStuckTransition(p *FieldPlanner, f crdt.Field, w FieldWrite, observed m
 }
 
 // isInitialStatus reports whether observed is the status at which a copy starts its path of transitions. That is the status under
-// on_create. If on_create sets no status, any status counts.
+// the binding's key on_create. If on_create sets no status, any status counts.
 func isInitialStatus(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	return p.Sys.Binding.UsesTransitions(f) && model.EqualTuple(observed, model.Overlay(observed, shadow.TupleFrom(p.Sys.Binding.OnCreate())))
 }

@@ -14,6 +14,9 @@ import (
 // This file keeps an update from overwriting a change that a user makes between the agent's read and its write. The driver checks
 // a field again just before the write, unless the system guards the field. A counter is written as a delta, such as +3, where
 // possible.
+//
+// A system guards a field if a concurrent edit cannot get lost there: either the system rejects the write because the record's
+// revision has changed since the read, or its history records the edit.
 
 // UnguardedFields returns the fields of w that the system does not guard against a concurrent change, with the values that the
 // read had. It returns nil if the system guards all fields of w.
@@ -31,7 +34,8 @@ func UnguardedFields(rc *Context, w *connectors.Write) *effect.Unguarded {
 }
 
 // ConvertToDeltas replaces the counters in an update with deltas, where the system accepts deltas. replaces is true if a counter
-// without a history is still written as an absolute number. Only a check of the revision then protects a concurrent change.
+// without a history is still written as an absolute number. Only a check of the revision then protects a concurrent change. With a
+// history, the agent could find such a change afterward.
 func ConvertToDeltas(rc *Context, w *connectors.Write) (replaces bool) {
 	for _, f := range rc.Sys.Binding.Fields() {
 		if !model.IsCounter(rc.Pact, f) {
@@ -52,9 +56,10 @@ func ConvertToDeltas(rc *Context, w *connectors.Write) (replaces bool) {
 	return replaces
 }
 
-// SeparateDeltas applies to a system that takes counters as idempotent deltas. If the update in has other fields too,
-// SeparateDeltas removes these counters from it, because only an update without other content can be repeated. The counters
-// follow in the next update. The result is true if in consists only of such counters.
+// SeparateDeltas applies to a system that takes counters as idempotent deltas: it applies a delta once, however often the same
+// write is sent. If the update (the intent in) has other fields too, SeparateDeltas removes these counters from it, because only
+// an update without other content can safely be sent again. The counters follow in the next update. The result is true if the
+// update consists only of such counters.
 func SeparateDeltas(rc *Context, in *Intent) bool {
 	caps := &rc.Sys.Capabilities
 	if !caps.IdempotentDeltas {

@@ -11,14 +11,19 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// This file decides which fields of a linked record get the pact's values. It starts at [Update], and decides each scalar field
-// in two steps. [Pending] says whether the pact's version may be applied now, and [Write] says whether its value needs a write.
+// This file decides which fields of a linked record get the pact's values. It starts at [Update], and decides each scalar field in
+// two steps. [Pending] says whether the pact's version may be applied now, and [Write] says whether its value needs a write.
+//
+// Terms: a scalar field has one register, unlike a set or a counter. A derived field is computed by an expression from shared
+// values. An edit is debounced while the agent waits for the user to stop typing. A revert sets a field back after an automation
+// has changed it. A transition is one step of a workflow, such as from To Do to In Progress. A pair maps a status directly to a
+// status of another system of this site.
 
 // FieldWrites has the planned write of each field of a create or an update.
 type FieldWrites = shadow.SortedMap[crdt.Field, FieldWrite]
 
-// Update plans the write of the fields that need the pact's values, and returns it. unsettled is the result of [Capture] for the
-// same read. The deferred fields are left out.
+// Update plans the write of the fields that need the pact's values, and returns it. unsettled has the debounced edits and the
+// reverts that [Capture] has found in the same read. The deferred fields are left out.
 func Update(p *FieldPlanner, unsettled Unsettled, deferred []crdt.Field) FieldWrites {
 	p = newPass(p)
 	p.pass.unsettled = unsettled
@@ -26,7 +31,8 @@ func Update(p *FieldPlanner, unsettled Unsettled, deferred []crdt.Field) FieldWr
 }
 
 // updateFields plans the write of all fields but the deferred fields. A field that depends on a status, such as a resolution, is
-// planned last, and waits until the write reaches that status. While the shadow has SplitWrites, the write gets only one field.
+// planned last, and waits until the write reaches that status. While the shadow has SplitWrites, the write gets only one field,
+// which shows the field that made the system refuse a write.
 func updateFields(p *FieldPlanner, deferred []crdt.Field) (write FieldWrites) {
 	update := func(f crdt.Field) {
 		if w, ok := KindOf(p.Pact, f).update(p, f); ok && (write.Len() == 0 || !p.Shadow.SplitWrites) {
@@ -56,6 +62,7 @@ func updateFields(p *FieldPlanner, deferred []crdt.Field) (write FieldWrites) {
 
 // update implements [Kind].
 func (scalar) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
+	// The local value was discarded, and the field is to be emptied.
 	if awaitsClearing(p, f) {
 		return planClearing(p, f)
 	}
@@ -67,6 +74,7 @@ func (scalar) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	r := sourceRegister(p, f)
 	pending, awaited := inspectPending(p, f, r)
 	action := pending.Decide()
+	// A refresh gives images the URLs of the record's attachments, so it needs an attachment.
 	if action == PlanSkip || action == PlanRefresh && len(p.Rec.Attachments()) == 0 {
 		return w, false
 	}
@@ -158,6 +166,8 @@ func inspectPending(p *FieldPlanner, f crdt.Field, r *Register) (facts Pending, 
 	}
 	h, held := fieldHold(p, f)
 	awaited = undecidedEdit(p, f, r)
+	// awaited is a local edit on which the hub has not decided. Overwriting it now could lose it, because it exists only in the
+	// system and in the outbox.
 	facts.Held, facts.AwaitsHub = held && h.Code != model.CodeDeferred && blocksVersion(p, &h, r.Op.ID()), awaited != nil
 	return facts, awaited
 }
@@ -191,6 +201,7 @@ func compareVersion(r *Register, v shadow.Version) Version {
 // field already has the value, is held, or must wait.
 func planVersion(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	problem := r.Problem
+	// The write waits without a hold for an encryption key, or for the paired status that another system is about to send.
 	if awaitsKey(problem) || awaitsKey(p.Inputs[f].Problem) || awaitsPair(p, f, r) {
 		return w, false
 	}

@@ -15,6 +15,10 @@ import (
 //
 // Local values "convert to" the pact value that the binding's Get returns for them. A value of an enum may also "stand for"
 // further pact values. For example, the status Waiting may stand for both "open" and "in progress".
+//
+// Local values are the values of the system's own fields from which the binding computes one field of the pact. A system
+// normalizes a value if it changes only its form, as when it trims a title. The parts of an address or of a list's item are its
+// entries, such as the city.
 
 // MapsTo reports whether local values of f convert to the pact's current value, or stand for it.
 func MapsTo(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
@@ -50,7 +54,7 @@ func mapsTo(p *FieldPlanner, f crdt.Field, local model.Tuple, r *Register) bool 
 		return false
 	}
 	if isDerived(p, f) {
-		// The inputs are not loaded while an operator links a record.
+		// The shared values that the expression reads are not loaded while an operator links a record.
 		_, loaded := p.Inputs[f]
 		return loaded && needsNoWrite(p, f, wanted, local)
 	}
@@ -91,7 +95,8 @@ func keepsMeaning(p *FieldPlanner, f crdt.Field, before, after model.Tuple, val 
 	return !slices.ContainsFunc(old, func(v value.Value) bool { return !v.Equal(val) && !standsFor(p, f, after, v) })
 }
 
-// isFreeText reports whether f is a text or rich text that is not exact.
+// isFreeText reports whether f is a text or rich text that is not exact. In an exact field, every character counts, so no
+// difference passes as a normalization.
 func isFreeText(p *FieldPlanner, f crdt.Field) bool {
 	field := p.PactField(f)
 	return !field.Exact && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
@@ -155,8 +160,10 @@ func valueIgnored(p *FieldPlanner, f crdt.Field, observed, want model.Tuple) boo
 		return val.IsNull() && !wanted.IsNull() // systems normalize parts, and fill in defaults
 	}
 	if problem != nil {
+		// The stored value cannot be converted. With Keep, the binding accepts it as this site's own value.
 		return !problem.Keep
 	}
+	// A substitute is the nearest value that the system allows, and does not count as ignoring the write.
 	return !val.Equal(wanted) && !isSubstitute(p, f, val, wanted)
 }
 

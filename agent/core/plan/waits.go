@@ -10,8 +10,11 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// This file has the methods by which a rule makes a record wait: it queues the record for later, opens a hold, or applies a
-// brake.
+// This file has the methods by which a rule makes a record wait: it queues the record for later, opens a hold, or applies a brake.
+//
+// Terms: a work item is an entry in a system's queue, and names a record to read or to create. An outgoing hold keeps a local
+// change from being sent, and an incoming hold keeps a version of the pact from being written. A refused write is a write that the
+// system has rejected as invalid or forbidden. A late write timed out and was given up, but took effect after all.
 
 // Item returns the work item of the record: its read if it has a local key, and otherwise its create.
 func (p *Planner) Item() model.Item {
@@ -59,7 +62,8 @@ func (p *Planner) OpenHold(h model.Hold) {
 	}
 }
 
-// setHold puts h into the planner's copy of the facts, and charges it to the step's budget. It adds no action.
+// setHold puts h into the planner's copy of the facts, and charges it to the step's budget (see [MaxStepBytes]). It adds no
+// action.
 func setHold(p *Planner, h model.Hold) {
 	r := p.edit(h.Record)
 	r.Holds = r.Holds.With(h, p.Now)
@@ -70,6 +74,7 @@ func setHold(p *Planner, h model.Hold) {
 func (p *Planner) Refuse(h model.Hold, cause model.RefusalCause) {
 	h.System = p.System
 	p.Do(Refuse{h, cause})
+	// A watched record has its refused writes retried when it changes, because a user may have removed the cause.
 	p.edit(cause.Parent).Holds.Watched = true
 	// This refusal is a placeholder. The next stage loads the complete refusal from the store.
 	h.Refusal = model.Refusal{Group: "new", Parent: cause.Parent}
@@ -151,6 +156,8 @@ func (p *Planner) HoldUnrecognized(h model.Hold, suspect bool) bool {
 // true. The hold stays until an operator decides: a brake that reset itself would only spread the damage over the day.
 func (p *Planner) ApplyBrake(kind model.BrakeKind, h model.Hold) (stopped bool) {
 	h.Code = kind.Code()
+	// stopped is true if the brake holds this change already. counts is true if the change is new. A new change takes one from the
+	// brake's allowance, and is stopped if nothing is left.
 	stopped, counts := p.Record(h.Record).Holds.Braking(&h)
 	if allowed := p.Allowed.of(kind); !counts {
 		useApproval(p, &h)
@@ -184,7 +191,7 @@ func openFieldHold(p *FieldPlanner, h model.Hold) {
 // closeFieldHold is CloseHold for a field of the record.
 func closeFieldHold(p *FieldPlanner, f crdt.Field) { p.CloseHold(p.Shadow.ID, f) }
 
-// SetSearch stores the progress of a refused create, or deletes it if search is nil.
+// SetSearch stores the progress of the search for the fields that make the system refuse a create, or deletes it if search is nil.
 func (p *Planner) SetSearch(id crdt.RecordID, search *agentv1.CreateSearch) {
 	if search != nil || p.Record(id).Holds.Search != nil {
 		p.edit(id).Holds.Search = search

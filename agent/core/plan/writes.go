@@ -19,10 +19,13 @@ import (
 // timeout. If its effect is not visible by the [AmbiguityDeadline], the agent gives it up. It is then kept as an unconfirmed
 // write, so that the agent still recognizes the effect if the system performs the write late.
 //
+// A listing is a system's answer to a poll for changed records, and may lag by Capabilities.MaxStaleness. A write is suspended if
+// it is put aside while its record is out of scope. The parameter named in is always the write's intent.
+//
 // The end of the file decides which writes are quiet: content from a backfill is written without notifying users.
 
-// WaitsBeforeRetry reports whether in is an ambiguous write that would make a duplicate if it took effect twice. Such a write
-// adds an entry, or creates a record in a system without idempotent creates.
+// WaitsBeforeRetry reports whether the intent in is an ambiguous write that would make a duplicate if it took effect twice. Such a
+// write adds an entry, or creates a record in a system without idempotent creates.
 func WaitsBeforeRetry(in *Intent, c *connectors.Capabilities) bool {
 	return in.Ambiguous() && (in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate)
 }
@@ -64,6 +67,7 @@ func VisibleBy(c *model.Config, system string, in *Intent) int64 {
 		// A read finds the entry, and only listings lag by MaxStaleness.
 		stale = model.MinAmbiguousWait
 	}
+	// The last term is the time that the system needs to store a file.
 	return in.SinceMillis + stale.Milliseconds() + in.Entry.Bytes*1000/minStoredBytesPerSecond
 }
 
@@ -71,12 +75,14 @@ func VisibleBy(c *model.Config, system string, in *Intent) int64 {
 func AmbiguityDeadline(c *model.Config, system string, in *Intent) int64 {
 	sys := c.Systems[system]
 	if in.Reply == ReplyBounced {
-		// The wait is short. If the write took effect after all, the agent recognizes it as an unconfirmed write.
+		// The system was down and turned the write away, so the wait is short. If the write took effect after all, the agent
+		// recognizes it as an unconfirmed write.
 		return in.SinceMillis + model.MinAmbiguousWait.Milliseconds()
 	}
 	at := VisibleBy(c, system, in)
 	// After an internal error the system has finished with the request, so a read that lacks the entry's key proves the failure.
 	isDecidable := in.Kind == connectors.WriteAddEntry && in.Reply == ReplyFailed && sys.Capabilities.Collections[in.Collection].Correlation
+	// A write that could make a duplicate waits longer, for as long as the system may still carry it out.
 	if WaitsBeforeRetry(in, &sys.Capabilities) && !isDecidable {
 		at = max(at, in.SinceMillis+sys.AmbiguousWait.Milliseconds())
 	}
@@ -94,8 +100,8 @@ func MayPredateRestore(feed *localfeed.Feed, r *crdt.Register) bool {
 // correlation key for a day.
 const repeatWindow = 23 * time.Hour
 
-// CanRepeat reports whether in is an ambiguous update from intents.StartDeltas whose correlation key the system still remembers.
-// Such an update can be sent again without adding its deltas twice.
+// CanRepeat reports whether the intent in is an ambiguous update that only adds to counters (see intents.StartDeltas), and whose
+// correlation key the system still remembers. Such an update can be sent again without adding its deltas twice.
 func (e *Env) CanRepeat(system string, in *Intent) bool {
 	return in.Correlation != "" && in.Ambiguous() && in.Fields.Len() > 0 &&
 		e.Config.Systems[system].Capabilities.IdempotentDeltas && e.Now-in.CalledMillis < repeatWindow.Milliseconds()
@@ -243,6 +249,7 @@ func ExpireUnconfirmed(p *Planner) {
 func backfillBounds(p *Planner, id crdt.RecordID) (created, marked, connected int64) {
 	life := p.Life(id)
 	mark := p.Desired(p.KeyOf(id, crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
+	// AheadMillis converts the agent's clock to the hub's. The -1 keeps the moment of connection itself out of the backfill.
 	return life.Op.Stamp.Millis(), mark.Op.Stamp.Millis(), p.Times.GetConnectedMillis() - p.Self.AheadMillis - 1
 }
 
@@ -256,6 +263,7 @@ func isBackfill(p *FieldPlanner) bool {
 // returns 0 if no content does.
 func backfilledUntil(p *FieldPlanner) int64 {
 	created, marked, connected := backfillBounds(p.Planner, p.Shadow.ID)
+	// After the agent's clock was set back, the time of connection is only an upper bound, and proves nothing.
 	if p.Times.GetClockSetBack() {
 		connected = 0
 	}
