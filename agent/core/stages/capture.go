@@ -15,6 +15,13 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file has the Capture stage, which sends what users have changed in a linked record. It also collects commands: staff can
+// write a command such as /link in a note, which is an internal comment on a ticket.
+//
+// Terms: the target of a foreign key is the row that the key names. An edit is debounced while the agent waits for the user to
+// stop typing. A late write timed out and was given up, but took effect after all. A record's revision is a value that its system
+// changes with each edit.
+
 // CaptureInput is what [Capture] reads.
 type CaptureInput struct {
 	*Planners
@@ -74,8 +81,12 @@ func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
 	plan.ExpireUnconfirmed(p.Planner)
 
 	sh := p.EditShadow()
+	// The next read is compared with these values. The revision shows whether the record has changed, and the history mark (the ID
+	// of the newest history entry) shows which entries are new. The two times reveal a reused key or a restored system.
 	sh.Revision, sh.HistoryID = plan.ReliableRevision(p.Planner), plan.LastMark(p.Rec.History)
 	sh.Created, sh.Updated = model.Millis(p.Rec.Created), model.Millis(p.Rec.Updated)
+	// The present generation ends any rebuilding of the shadow. Partial notes that this read lacked a field that was synced
+	// before.
 	sh.Generation, sh.Partial = p.Self.Generation, plan.LacksSyncedField(p.Context)
 	return out
 }
@@ -83,6 +94,8 @@ func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
 // captureWithdrawals captures the content that users have withdrawn from a paused record, such as a redacted text. The record is
 // restricted or no longer shared, but the partners still have its content.
 func captureWithdrawals(p *Planners) {
+	// Missing content is no withdrawal if the record is deleted, if another record has taken its key, or if its system was
+	// restored from a backup.
 	if p.Shadow.State().IsPaused() && !p.Rec.Deleted && !plan.IsReplacedRecord(p.Context) && !plan.IsOlderThanShadow(p.Context) {
 		updateKept(p.Fields)
 		entries.WithdrawPaused(p.Entries)
@@ -109,14 +122,16 @@ const MaxCommandAge = 24 * time.Hour
 // newer than the time since which the system accepts commands, and younger than [MaxCommandAge]. st is the system's state, and
 // ahead is how far the system's clock is ahead of the agent's.
 func IsRecentCommand(nowMillis int64, st *agentv1.SystemState, at time.Time, ahead time.Duration) bool {
+	// Convert the note's time to the agent's clock. A small difference between the clocks is ignored.
 	if ahead.Abs() >= plan.MinClockCorrection && !at.IsZero() {
 		at = at.Add(-ahead)
 	}
 	return st.CommandsMillis != 0 && model.Millis(at) > max(st.CommandsMillis, nowMillis-MaxCommandAge.Milliseconds())
 }
 
-// collectCommands stores the commands that staff have written in the record's notes, and their failed attempts at a command. If
-// mayLink is true, a field that names the record's counterpart also counts as a command to link the two records.
+// collectCommands stores the commands that staff have written in the record's notes, and their failed attempts at a command, such
+// as a misspelled "/escalte". If mayLink is true, a field that names the record's counterpart also counts as a command to link the
+// two records.
 func collectCommands(p *plan.Planner, mayLink bool) {
 	if !p.Sys.Commands || p.Rec.Deleted {
 		return

@@ -15,13 +15,19 @@ import (
 // This file has the Confirm stage, which gets every read of a linked record. It has two halves. First, screen sorts out the reads
 // that cannot be synced as usual, such as the read of a deleted or restricted ticket. Then confirmWrites finds out which of the
 // agent's own writes the read shows, and whether the record is still in scope.
+//
+// Terms: the gate is [plan.Admit], which decides whether a record is in scope and may sync. An open write is the record's intent.
+// An unconfirmed write timed out and was given up, but may still take effect. To publish a link is to send it to the hub in the
+// link register, and a plain link is a link without a shadow digest. An entry link pairs a local comment or file with a shared
+// entry. A link is detached once its record was deleted.
 
 // ConfirmInput is what [Confirm] reads.
 type ConfirmInput struct {
 	*Planners
 	// NewLink describes a link that [Identify] or [WriteEnded] has just made. It is zero for an older link.
 	NewLink NewLink
-	// Owner is loaded only if the system may have answered a create with an older record.
+	// Owner has the signs that the record does not belong to this sync. It is loaded only if the system may have answered a create
+	// with an older record.
 	Owner plan.Ownership
 	// Leftover is true if entry links of an earlier link remain to be deleted.
 	Leftover bool
@@ -33,7 +39,7 @@ type ConfirmInput struct {
 type Confirmed struct {
 	// Mode is what the later stages do with the read.
 	Mode Mode
-	// Findings is for the rules for fields.
+	// Findings is what the rules for fields need to tell a user's edit from other changes, such as the write that this read shows.
 	Findings plan.Findings
 
 	reentered        bool         // the record was out of scope until this read
@@ -50,14 +56,14 @@ type confirmation struct {
 	linkDue LinkDue
 }
 
-// Confirm decides whether the read of a linked record may be synced. It then settles the agent's open and unconfirmed writes by
-// what the read shows.
+// Confirm decides whether the read of a linked record may be synced. It then finds out from the read which of the agent's open and
+// unconfirmed writes have taken effect.
 func Confirm(in *ConfirmInput) Confirmed {
 	p := &confirmation{ConfirmInput: in, linkDue: in.NewLink.Due}
 	p.Fields.Recreated, p.out.shadowDigest.published = in.NewLink.Recreated, in.NewLink.DigestPublished
 	if p.linkDue != LinkNotDue {
 		// A record that the agent has created is exempt: it syncs without matching the binding, until it first matches. The link
-		// register has that flag. Settling the flag now means that the link is published only once.
+		// register has that flag. Deciding the flag now means that the link is published only once.
 		lifecycle.AdmitLinked(p.Planner)
 	}
 	if p.out.Mode = screen(p); p.out.Mode == Synced {
@@ -96,6 +102,7 @@ func discardStaleShadow(p *Planners) {
 	plan.ForgetStale(p.Fields)
 	p.EditShadow().Generation = 0
 	in := p.OpenWrite()
+	// A write in flight stays open, because its result is still to come. The write of an entry or of a delete stays open too.
 	if in != nil && !in.AwaitsDriver() && !in.IsEntryWrite() && !in.AppliesDelete() {
 		p.CloseWrite(in)
 	}
@@ -116,6 +123,7 @@ func resetRecreatedShadow(p *confirmation) {
 	for _, f := range b.Fields() {
 		observed, complete := p.Observed(f)
 		was, written := p.Shadow.Field(f).Observed, in != nil && in.Fields.Get(f).Writes != nil
+		// Skip a field that the read lacks, or that has no shadow. Also skip an unchanged field, unless the open write sets it.
 		if !complete || was == "" || was.Equal(observed) && !written {
 			continue
 		}
@@ -150,6 +158,7 @@ func screen(p *confirmation) Mode {
 	case unfollowIfGone(p.Planner), repeatUnlink(p.Planner):
 		return Ignored
 	case lifecycle.RevokeIfUpserted(p.Planner, p.Owner):
+		// The system has answered a create with an older record that must not sync. Its link has ended, and is not published.
 		p.linkDue = LinkNotDue
 		return Ignored
 	case !isComparable(p):
@@ -157,9 +166,11 @@ func screen(p *confirmation) Mode {
 	case p.Rec.Deleted:
 		return Deleted
 	case lifecycle.MarkPresent(p.Planner), releaseIfReinserted(p):
+		// The read predates the record's deletion, or a new row has taken the key of the deleted row.
 		return Ignored
 	}
 	discardStaleShadow(p.Planners)
+	// Store which records this record refers to, so that they are deleted only after it.
 	p.Do(plan.IndexReferences)
 	return Synced
 }
@@ -211,6 +222,8 @@ func isComparable(p *confirmation) bool {
 	if plan.ExpandSets(p.Fields); lifecycle.HoldReusedKey(p.Planner) {
 		return false
 	}
+	// A column that was dropped and added again loses its shadow. ExpandSets, which presents each element of a set as a field,
+	// depends on the shadow and must then run again.
 	if plan.ForgetRecreatedFields(p.Fields) {
 		plan.ExpandSets(p.Fields)
 	}
@@ -237,11 +250,13 @@ func releaseIfReinserted(p *confirmation) bool {
 		// A tombstone has confirmed the agent's delete already.
 		p.CloseWrite(in)
 	case in.State == plan.IntentDone && in.Revision != p.Rec.Revision:
+		// The delete has succeeded, and the row has another revision than the row that was deleted. So it was inserted since.
 		lifecycle.ConfirmOwnDelete(p.Fields)
 	}
 	if p.Shadow.State() != shadow.Detached {
 		return false
 	}
+	// Go on only if the shared record is deleted, and another agent has deleted it.
 	if life := p.Life(p.ID); life.IsZero() || !plan.IsDeleted(&life) || p.IsOwnAuthor(life.Op.Author) {
 		return false
 	}
@@ -265,6 +280,7 @@ func confirmWrites(p *confirmation) Mode {
 		// The record's write may have been suspended when the record left the scope.
 		p.ResumeWrite()
 	}
+	// A person may edit under the agent's account, as with a personal token. ownAccount lists the fields with such edits.
 	ownAccount, wait := plan.Attribute(p.Fields)
 	if wait {
 		p.WaitBriefly("the feed may show that a change under Entente's account was its own")
@@ -298,9 +314,9 @@ func confirmWrites(p *confirmation) Mode {
 	return Synced
 }
 
-// confirmAdmitted settles the writes of a record that the gate admits. It first looks for the effects of updates that timed out
-// earlier, and then confirms the open write in, which may be nil. If the system would recognize a repetition of the open write,
-// the write is only repeated.
+// confirmAdmitted determines the outcome of the writes of a record that the gate admits. It first looks for the effects of updates
+// that timed out earlier, and then confirms the open write (the intent in), which may be nil. If the open write is in doubt, and
+// the system would apply it only once however often it is sent, the write is simply sent again.
 func confirmAdmitted(p *confirmation, in *plan.Intent) {
 	if in != nil && p.CanRepeat(p.System, in) {
 		p.Do(plan.RepeatWrite{Intent: in})
@@ -324,7 +340,7 @@ func confirmAdmitted(p *confirmation, in *plan.Intent) {
 }
 
 // confirmSilently is confirmWrite for a record that the gate does not admit. Nothing may be sent from such a record or written to
-// it. So if confirming would do either, the write is suspended until the record is back in scope. in may be nil.
+// it. So if confirming would do either, the write is suspended until the record is back in scope. The intent in may be nil.
 func confirmSilently(p *confirmation, in *plan.Intent) {
 	maySendOrWrite := func() bool {
 		writesFields := !in.IsEntryWrite() && !in.AppliesDelete()
@@ -339,8 +355,8 @@ func confirmSilently(p *confirmation, in *plan.Intent) {
 	}
 }
 
-// confirmWrite determines the outcome of the write in from the read. The write of an entry or of a delete stays open if the read
-// shows no outcome yet.
+// confirmWrite determines the outcome of a write (the intent in) from the read. The write of an entry or of a delete stays open if
+// the read shows no outcome yet.
 func confirmWrite(p *confirmation, in *plan.Intent) {
 	p.Fields.LastWrite = in
 	switch {

@@ -13,8 +13,11 @@ import (
 
 // When a shared record is erased, for example because a customer has asked for it, its local records lose their links. Each is
 // then called a copy, and must never be shared again. The agent deletes the copy where it safely can. Otherwise it opens a task,
-// which is a hold that asks an operator to delete the copy or to keep it. A record can also expire: it was deleted earlier, and
-// is erased without anybody's request.
+// which is a hold that asks an operator to delete the copy or to keep it. A record can also expire: it was deleted earlier, and is
+// erased without anybody's request. That is called its expiry.
+//
+// A copy is open until it is deleted, or an operator has decided to keep it. It is released once its local key no longer counts as
+// the copy's, so that the record with that key may be shared.
 //
 // Start at readErasedCopy, which [Identify] calls. endCopyRead and endCopyDelete handle the results of other calls.
 
@@ -26,8 +29,11 @@ func readErasedCopy(p *IdentifyInput, c *plan.ErasedCopy) (erased bool) {
 	case p.Rec.Deleted && !isArchivedCopy(p.Planner, c):
 		markCopyDeleted(p.Planner, c)
 	case c.Is(model.CopyDeleted) && cmp.Or(p.ReadStartMillis, p.Now) <= staleUntil:
+		// A read may lag by MaxStaleness, and this read began within that time after the copy's delete. So it does not prove that
+		// the record exists. The next read begins just after that time.
 		p.WaitUntil(staleUntil+1, "the system may still return a record that was deleted")
 	case c.IsReplacedBy(p.Env, p.Context):
+		// A new record has taken the copy's key, so the copy itself is gone.
 		c.Released = true
 		p.Do(plan.CloseCopy{Copy: c, State: model.CopyDeleted})
 	case c.Is(model.CopyKept) && c.Expired && p.Local.KeyMatch:
@@ -35,6 +41,8 @@ func readErasedCopy(p *IdentifyInput, c *plan.ErasedCopy) (erased bool) {
 		c.Released = true
 		p.Do(plan.CloseCopy{Copy: c, State: model.CopyKept})
 	case !c.Is(model.CopyKept):
+		// Note the key and the number for the copy's hold. A known time of creation is kept, because it shows whether the key
+		// still names the same record.
 		c.Key, c.Number, c.CreatedMillis = string(p.Rec.Key), p.Rec.Number, cmp.Or(c.CreatedMillis, model.Millis(p.Rec.Created))
 		deleteCopyOrAsk(p, c)
 	}
@@ -42,17 +50,19 @@ func readErasedCopy(p *IdentifyInput, c *plan.ErasedCopy) (erased bool) {
 }
 
 // isArchivedCopy reports whether a deleted copy still needs work, because its system keeps the data in an archive for good. An
-// archived copy is acceptable after an expiry, which nobody has asked for. A record without fields is not in the archive: the
-// read did not find it, and the record only stands for its tombstone.
+// archived copy is acceptable after an expiry, which nobody has asked for. A record without fields is not in the archive: the read
+// did not find it, and the record only stands for the system's report of its deletion.
 func isArchivedCopy(p *plan.Planner, c *plan.ErasedCopy) bool {
 	return p.Sys.Capabilities.Archives && len(p.Rec.Fields) > 0 && c.IsOpen() && !c.Expired
 }
 
 // markCopyDeleted records that the system no longer has the copy.
 func markCopyDeleted(p *plan.Planner, c *plan.ErasedCopy) {
+	// The system's report of the deletion is handled now, and can be forgotten.
 	if p.Do(plan.DropTombstone{Key: p.Rec.Key}); c.Is(model.CopyDeleted) {
 		return
 	}
+	// The copy leaves the index of natural keys, and the index of the records that other records refer to.
 	p.Do(plan.UnindexUnlinked)
 	p.Do(plan.ForgetTarget)
 	c.Key = string(p.Rec.Key)
@@ -74,11 +84,13 @@ func deleteCopyOrAsk(p *IdentifyInput, c *plan.ErasedCopy) {
 	case reason != "":
 		openCopyTask(p.Planner, c, reason)
 	case p.Local.Referrers.Unchecked:
+		// The agent does not know yet whether other records refer to the copy.
 		p.Requeue()
 	case p.Local.Referrers.First != "":
 		openCopyTask(p.Planner, c, p.Local.Referrers.First+" refers to it")
 	case !c.Requested && !c.Deleting &&
 		p.ApplyBrake(model.BrakeDeleteIn, c.Hold("but more records were deleted or erased elsewhere within an hour than the limit allows")):
+		// The brake does not count a delete that this agent's operator has requested, or a further attempt at the same delete.
 		p.Do(plan.SaveCopy{Copy: c, State: model.CopyTask})
 	default:
 		c.Deleting = true

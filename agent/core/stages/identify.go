@@ -12,9 +12,15 @@ import (
 )
 
 // This file has the Identify stage, which gets every read of a local record without a link, such as a new ticket. identify first
-// checks whether the ticket has moved here from another project, or is the result of the agent's own create. admit then passes
-// any other record through the gate, and links it (identify_link.go) or shares it (identify_share.go). A record that had a link
-// in an earlier sync takes a detour through identify_adopt.go.
+// checks whether the ticket has moved here from another project, or is the result of the agent's own create. admit then passes any
+// other record through the gate, and links it (identify_link.go) or shares it (identify_share.go). A record that had a link in an
+// earlier sync takes a detour through identify_adopt.go.
+//
+// Terms: the gate is [plan.Admit], which decides whether a record is in scope and may sync. A claim is the agent's own evidence
+// for the gate, such as an earlier link. To share a record is to add it to the pact, and to publish a link is to send it to the
+// hub in the link register. A former link is a link from an earlier sync, and adopting it continues that pairing. An existing
+// record is older than the sync. A late create timed out and was given up, but took effect after all. The action IndexUnlinked
+// enters a record that stays unlinked into the index of natural keys, so that the agent creates no second record with its key.
 
 // IdentifyInput is what [Identify] reads: a local record that has no link.
 type IdentifyInput struct {
@@ -30,7 +36,7 @@ type NewLink struct {
 	Due LinkDue
 	// DigestPublished is true if the link has been published with a first shadow digest.
 	DigestPublished bool
-	// Existing is as in [plan.LocalFacts].
+	// Existing is true if the record is older than the sync.
 	Existing bool
 	// Inherited is true if the record has taken over the link of a missing record with the same natural key.
 	Inherited bool
@@ -67,10 +73,14 @@ func identify(p *IdentifyInput) NewLink {
 		return followMove(p, &p.Local.Moves[i])
 	}
 	collectCommands(p.Planner, !p.Local.Excluded)
+	// Take the record off the list of the existing records that await an operator's decision. If it must still wait, it is added
+	// again.
 	p.Do(plan.ForgetExisting{Key: p.Rec.Key})
 	if !isCandidate(p) {
 		return NewLink{}
 	}
+	// The result own is the agent's open create that has made this record, or nil. done is true if the record is a duplicate, is
+	// held, or must wait for the result of a create.
 	switch own, done := lifecycle.FindOwnCreate(p.Fields, p.Local.OwnCreates, p.Local.Ownership); {
 	case done:
 		return NewLink{}
@@ -79,8 +89,9 @@ func identify(p *IdentifyInput) NewLink {
 		p.Do(plan.LinkCreated{Intent: own, Key: p.Rec.Key})
 		return NewLink{Linked: true}
 	case (p.Rec.CreatedBy.Self || p.Self.IsRecovered()) && !p.IsCaughtUp():
-		// The store may be stale, and may have forgotten that the record is shared. A counter that is shared twice would double
-		// without causing a conflict.
+		// The agent has created the record, or its store was once restored or rebuilt. So the store may be stale, and may have
+		// forgotten that the record is shared. Only the rest of the feed can show that. A counter that is shared twice would
+		// double without causing a conflict.
 		p.WaitBriefly("the feed may show that the record was shared before")
 		return NewLink{}
 	}
@@ -102,8 +113,12 @@ func mayHaveMoved(p *IdentifyInput, m *plan.Move) bool {
 	case plan.Admit(p.Context, plan.Claim{Linked: true, Exempt: sh.Exempt || sh.IsFollower()}).Verdict != plan.Admitted:
 		return false
 	case m.Absent && !m.Busy:
+		// The peer has lost the record. That is a move, unless a user has merged the ticket into another, or the shared record
+		// already has a link in this system.
 		return !m.Merged && p.Record(sh.ID).Shadow == nil
 	}
+	// The answer is still open: the link cannot move yet, the peer is about to read the record, or this is the first attempt,
+	// after which followMove has the peer read it.
 	return m.Busy || m.Queued || p.Attempts == 0
 }
 
@@ -114,6 +129,7 @@ func followMove(p *IdentifyInput, m *plan.Move) NewLink {
 		p.Do(plan.TakeLink{Move: m})
 		return NewLink{Linked: true}
 	}
+	// Busy may mean that this system still has links of comments and files from an earlier link. They are deleted in batches.
 	if m.Busy {
 		p.Do(plan.DropLeftovers)
 	} else if p.Attempts == 0 {
@@ -129,6 +145,7 @@ func followMove(p *IdentifyInput, m *plan.Move) NewLink {
 func isCandidate(p *IdentifyInput) bool {
 	if c := p.Local.Copy; c != nil && readErasedCopy(p, c) {
 		// A new shared record with the same natural key must neither be linked to the copy nor be created beside it.
+		// A deleted copy is in the way only if the system keeps it in an archive, from which such a create would bring it back.
 		refuse(p, plan.Admission{Verdict: plan.Erased}, !p.Rec.Deleted || p.Sys.Capabilities.Archives)
 		return false
 	}
@@ -201,10 +218,11 @@ func admit(p *IdentifyInput) NewLink {
 	case !admitted:
 		p.ID = id
 	case p.Local.FormerCertain:
-		// The row was linked to Former until the store was lost.
+		// The row was linked to Former until the store was lost. Generation 0 has its shadow recovered.
 		p.ID = p.Local.Former
 		return link(p, 0)
 	case !p.Local.Erased.IsZero():
+		// The record is the copy of an erased record, and is to be deleted; see erased.go.
 		p.Do(plan.AddErasedCopy{Erased: p.Local.Erased})
 		return NewLink{}
 	case awaitKeys(p, keyMatch), holdIfNeighborHasRival(p):
@@ -212,7 +230,8 @@ func admit(p *IdentifyInput) NewLink {
 	}
 	switch {
 	case a.Linkable && !keyMatch && p.IsShared(p.ID):
-		// The pact already has this very record, so only the link is missing.
+		// The pact already has this very record, so only the link is missing. An exempt record syncs without matching the binding,
+		// and that exemption ends once the record matches.
 		return relink(p, claim.Exempt && !a.Matches)
 	case !admitted:
 		refuse(p, a, keyMatch)
@@ -234,13 +253,17 @@ func admit(p *IdentifyInput) NewLink {
 // claimOf returns the agent's own evidence that the record belongs to the pact, which the gate needs. id and keyMatch are the
 // results of Candidate.
 func claimOf(p *IdentifyInput, id crdt.RecordID, keyMatch bool) (c plan.Claim) {
+	// Unselected means that the record needs a request to be shared, and has none. Continues means that an earlier sync with the
+	// same other side had linked it.
 	c.Unselected, c.Continues = awaitsRequest(p), continuesPair(p)
-	// A row that has lost its link with the store continues in this sync, unless another sync has owned it.
+	// A row that has lost its link with the store continues in this sync, unless another sync has owned it. The lost link is
+	// certain, or the row turns out to be the copy of an erased record that had its primary key.
 	if lostLink := p.Local.FormerCertain || !p.Local.Former.IsZero() && !p.Local.Erased.IsZero(); lostLink && p.Origin.FormerOwner == "" {
 		c.Continues = true
 	}
 	if keyMatch {
-		// A matching natural key is no evidence, because a partner can guess natural keys.
+		// A matching natural key is no evidence, because a partner can guess natural keys. So in a pact with a partner, a match
+		// does not link a record that is too old to be shared by itself.
 		c.Unselected = c.Unselected || len(p.Pact.Members) > 1 && awaitsBackfill(p)
 		return c
 	}
@@ -266,9 +289,9 @@ func claimOf(p *IdentifyInput, id crdt.RecordID, keyMatch bool) (c plan.Claim) {
 }
 
 // awaitsRequest reports whether the record is shared only on request, and nobody has asked for it. Three kinds of record need a
-// request. The first is a record of a manual system, unless its shared parent brings it into scope. The second is a record that
-// names its counterpart in a field, and so needs no copy. The third is a trial record, which must reach only the sync that is
-// being tried.
+// request. The first is a record of a manual system, which shares only on request, unless its shared parent brings it into scope.
+// The second is a record that names its counterpart in a field, and so needs no copy. The third is a trial record, made for
+// "entente doctor --trial", which must reach only the sync that is being tried.
 func awaitsRequest(p *IdentifyInput) bool {
 	_, hasCounterpart := linkInField(p.Planner)
 	manual := p.Sys.Manual && !p.FollowsParent
@@ -309,6 +332,8 @@ func refuse(p *IdentifyInput, a plan.Admission, keyMatch bool) {
 // awaitKeys makes the record wait if it may belong to a shared record that the agent cannot decrypt yet. It reports whether the
 // record waits.
 func awaitKeys(p *IdentifyInput, keyMatch bool) bool {
+	// The record waits if the agent lacks a key for the shared record p.ID. It also waits if no shared record matches so far, but
+	// its natural key may match a record that is still undecrypted (SealedKey).
 	if !p.LacksKeys(p.ID) && (keyMatch || !p.Local.SealedKey) {
 		return false
 	}

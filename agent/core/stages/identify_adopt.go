@@ -18,6 +18,9 @@ import (
 // A former link grants nothing by itself. It only names the record's ID for [admit], and stands for the request that once shared
 // the record. The original ticket is shared again under its old ID if the gate admits it. Its copies wait until then, and are
 // linked like any other record that the pact already has.
+//
+// The gate is [plan.Admit], which decides whether a record is in scope and may sync. A note is an internal comment on a ticket, in
+// which staff can write a command such as /unlink.
 
 // isAdopting reports whether the record takes its ID from its former link. A record with a natural key does not, because that key
 // finds the shared record. A follower, which only receives the status and the comments of another record, does so only if it was
@@ -41,12 +44,15 @@ func continuesPair(p *IdentifyInput) bool {
 // admitFormer is admit for a record that has a former link, or for which the agent cannot tell yet whether a former link applies.
 func admitFormer(p *IdentifyInput) (out NewLink) {
 	f, keyed := &p.Local.Adoption, len(p.Pact.Key) > 0
+	// Store, once for the table, that it still has rows that an earlier sync had linked.
 	if keyed && !p.State.HasFormerRows {
 		p.Do(plan.NoteFormerRow)
 	}
 	switch {
 	case p.Local.Undecided && (!keyed || p.Origin.FormerOwner != ""):
-		// The record waits, because the partner who joins may be its former partner. A sweep then reads the record again.
+		// The agent cannot tell yet whether the former link applies, for example because no partner has joined. The record waits,
+		// because the partner who joins may be its former partner. A record with a natural key needs no former link, and waits
+		// only if another sync has owned it. A sweep then reads the record again.
 		p.Do(plan.SeekOriginals)
 	case StaysUnlinked(p):
 		p.Do(plan.KeepUnlinked)
@@ -80,6 +86,7 @@ func StaysUnlinked(p *IdentifyInput) bool {
 	if f.State == shadow.FormerNone || p.Local.Undecided {
 		return false
 	}
+	// A restore has lost this link, so an unlink in the notes counts however old it is.
 	if f.State == shadow.FormerLost {
 		f.EndedMillis = 0
 	}
@@ -100,9 +107,11 @@ func notesShowUnlink(p *plan.Planner, sinceMillis int64) (unlinked bool) {
 		// instead.
 		isOurs := c.Argument == "" || c.Name == notemark.Link || slices.Contains(p.Sys.Addressees, strings.ToLower(c.Argument))
 		applies := ok && isNew && isOurs && notemark.MayRun(&note)
+		// The last command decides, except that /sync changes nothing here.
 		if applies && c.Name != notemark.Sync {
 			unlinked = c.Name == notemark.Unlink
 		}
+		// The agent's own notes carry a note mark, a tag that says what the note reports.
 		unlinked = unlinked || note.Author.Self && notemark.Of(&note).IsUnlinkAfter(p.System, sinceMillis)
 	}
 	return unlinked
@@ -115,6 +124,7 @@ func repeatUnlink(p *plan.Planner) bool {
 	if !p.IsRebuilding() || len(p.Pact.Members) > 1 || len(plan.Notes(p.Rec)) == 0 {
 		return false
 	}
+	// The link's stamp is the time of linking on the hub's clock, and AheadMillis converts it to the agent's clock.
 	if link := p.LinkRegister(p.ID); link.IsZero() || !notesShowUnlink(p, link.Op.Stamp.Millis()+p.Self.AheadMillis) {
 		return false
 	}

@@ -18,6 +18,10 @@ import (
 // This file has the part of [Identify] that links a local record to p.ID, a shared record that the pact already has. relink
 // restores a link that the agent has lost. linkByKey links by a natural key, as when both sides have a contact with the same
 // e-mail address.
+//
+// Terms: to publish a link is to send it to the hub in the link register, and a plain link is a link without a shadow digest. The
+// action IndexUnlinked enters a record that stays unlinked into the index of natural keys, so that the agent creates no second
+// record with its key. An existing row is older than the sync. The target of a foreign key is the row that the key names.
 
 // link links the record to p.ID, and publishes the link. generation is the agent's generation, or 0 if the fields must be
 // recovered as after a lost store.
@@ -65,6 +69,7 @@ func linkByKey(p *IdentifyInput) NewLink {
 		return linkRow(p)
 	case hasLocalRecord(p):
 		p.Do(plan.IndexUnlinked{})
+		// The linked record is read again, because it may have been deleted or may have another natural key by now.
 		p.Enqueue(model.KeyItem(r.Shadow.Key))
 		holdDuplicateKey(p, r.Shadow, describeDuplicate(p, r.Shadow))
 		return NewLink{}
@@ -92,6 +97,8 @@ func replace(p *IdentifyInput, old *shadow.Record) NewLink {
 			p.Do(plan.IndexUnlinked{})
 			return NewLink{}
 		}
+		// It is the same record under a new key only if it has the old record's time of creation, and is not older than its
+		// shadow.
 		moved := old.Created != 0 && !plan.IsReplacedRecord(p.Context) && !plan.IsOlderThanShadow(p.Context)
 		out.Inherited, out.Recreated = true, !moved
 		p.Do(plan.InheritLink{Recreated: out.Recreated})
@@ -103,6 +110,8 @@ func replace(p *IdentifyInput, old *shadow.Record) NewLink {
 // differ, they may be unrelated rows. The row is then held until an operator or the policy for existing rows chooses a side.
 func linkRow(p *IdentifyInput) NewLink {
 	h := p.LocalHold(p.LocalID(), model.CodeKeyCollision, "")
+	// An operator's choice applies to this version of the lifecycle register. Its author is the site that the shared record came
+	// from.
 	h.Version = p.DesiredID(p.KeyOf(p.ID, crdt.FieldLifecycle))
 	var differing []crdt.Field
 	var choice model.Choice
@@ -170,6 +179,7 @@ func holdCollision(p *IdentifyInput, h model.Hold, differing []crdt.Field) {
 		// The system has refused to create the shared record because this row has its key. The new hold says so instead.
 		p.CloseHold(p.ID, "")
 	}
+	// If the create of the shared record is waiting after a failure, it is looked at again now.
 	p.Do(plan.EndBackoff{Item: model.RecordItem(p.ID)})
 	lifecycle.AwaitUnlinkedRow(p.Planner)
 	p.OpenHold(h)

@@ -10,8 +10,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// This file has the last part of [Identify], for a record that is in scope and new to the pact, such as a new ticket.
-// deferSharing checks whether the record must wait, and share adds it to the pact.
+// This file has the last part of [Identify], for a record that is in scope and new to the pact, such as a new ticket. deferSharing
+// checks whether the record must wait, and share adds it to the pact.
+//
+// Terms: an existing record is older than the sync. The partner may have a handmade copy of it, so an operator decides once for
+// the system whether existing records are copied, or are linked to such copies. The phase says how far that has come. The target
+// of a reference is the record that it names. The lifecycle register says that a shared record is complete and live.
 
 // deferSharing reports whether a record that is in scope must not be shared yet. Usually the record then gets a hold. It gets no
 // hold if the binding sends nothing, or if the record only awaits a backfill or the decision about existing records.
@@ -38,16 +42,20 @@ func deferSharing(p *IdentifyInput) bool {
 // can still be linked.
 func awaitDecision(p *IdentifyInput, unshared bool) bool {
 	isOld := func() bool { return p.Local.Existing || unshared && p.Sys.PredatesBackfill(p.Rec) }
+	// A system is guarded if it takes part in that decision.
 	if !p.IsGuarded(p.System) || p.DryRun || !isOld() {
 		return false
 	}
 	switch phase := model.Phase(p.State.GetExisting().GetPhase()); {
 	case phase.IsUndecided() && unshared:
 		// The time of connection is 0 in a store that replaces a lost store. The decision was then made in the lost store.
+		// Otherwise the record is listed as passive: it is not shared, but may be linked after the decision.
 		if p.Times.GetConnectedMillis() != 0 {
 			p.Do(plan.AwaitDecision{Kind: model.ExistingPassive, Item: p.Item()})
 		}
 	case phase.IsUndecided():
+		// Tell the other sites that this system has existing records. The order of these announcements decides which system goes
+		// first.
 		if p.Do(plan.AnnounceExisting); p.Sys.OnExisting == model.ChooseCopy {
 			// The binding says to copy, so it does not matter which system's records go first.
 			p.Do(plan.CopyExisting)
@@ -58,6 +66,8 @@ func awaitDecision(p *IdentifyInput, unshared bool) bool {
 		// Existing records are copied, or the linking is over and the remaining records are shared.
 		return false
 	default:
+		// Existing records are being linked. The record is indexed by the values that it is to be linked by, such as its title. If
+		// it finds no counterpart, it is shared afterward, unless it is not to be shared anyway.
 		if p.Do(plan.IndexExisting); !unshared {
 			p.Do(plan.AwaitDecision{Kind: model.ExistingIndexed, Item: p.Item()})
 		}
@@ -76,7 +86,7 @@ func holdIfLinksUnreadable(p *IdentifyInput) bool {
 // Those targets are its parent, and records of a type that precedes its own type. For example, a subtask waits for its parent.
 //
 // The hold is quiet while the agent reads the target. If the target turns out not to be shared, the record stays held only if the
-// reference is required or is part of an item.
+// reference is required or is part of an item, such as the product in an order line.
 func awaitReference(p *IdentifyInput) bool {
 	for _, target := range p.Local.Unshared {
 		p.Do(plan.RequestTarget{Target: target, Referrer: plan.LocalPlace(p.System, p.Rec.Key), IsParent: target.System == p.System})
@@ -91,6 +101,7 @@ func awaitReference(p *IdentifyInput) bool {
 // share adds the record to the pact as p.ID. It emits the fields, the link, and last the lifecycle register, so that no other site creates
 // an incomplete copy.
 func share(p *IdentifyInput) {
+	// The index of natural keys now gets the shared record in place of the unlinked local record.
 	p.Do(plan.UnindexUnlinked)
 	p.Link(p.Rec.Key, p.Self.Generation)
 	plan.ExpandSets(p.Fields)
@@ -110,8 +121,8 @@ func share(p *IdentifyInput) {
 }
 
 // markBackfill tells the other sites that the record being shared is old, by setting its backfill register. It does nothing if a
-// live edit has caused the sharing. An existing record that may have a handmade copy always gets the register, with a special
-// value.
+// recent edit, and not a backfill, has caused the sharing. The other sites write an old record without notifying their users. An
+// existing record that may have a handmade copy always gets the register, with a special value.
 func markBackfill(p *IdentifyInput) {
 	updatedMillis := model.Millis(p.Rec.Updated)
 	if p.ClockAhead.Abs() >= plan.MinClockCorrection {

@@ -18,7 +18,8 @@ import (
 // history. The text is then kept. The agent opens a hold, and tells the partner through a report, which is the value of the
 // system's crdt.HeldField register. Start at updateKept.
 //
-// A change conceals text if it masks words or removes a credential; see [plan.TextConcealed].
+// A change conceals text if it masks words or removes a credential; see [plan.TextConcealed]. A record is paused while it is
+// restricted or no longer shared.
 
 // KeptPrefix and a field's name form the key under which a report lists a redaction that the system has not carried out.
 const KeptPrefix = "~kept/"
@@ -98,6 +99,8 @@ func keptVersion(p *plan.FieldPlanner, f crdt.Field, reported crdt.OpID) crdt.Op
 			reported = w.Version.ID
 		}
 	}
+	// A written redaction stays in the report while users can read the old text: the system keeps all old texts, or its history
+	// shows this text.
 	if reported.IsZero() || p.Sys.Capabilities.KeepsOldTexts || historyShowsMore(p, f, observed) {
 		return reported
 	}
@@ -109,6 +112,7 @@ func keptVersion(p *plan.FieldPlanner, f crdt.Field, reported crdt.OpID) crdt.Op
 // zero.
 func blockedRedaction(p *plan.FieldPlanner, f crdt.Field, observed model.Tuple) crdt.OpID {
 	h, _ := p.Hold(p.Shadow.ID, f)
+	// The agent is going to write the version if no hold rejects it, the record is not paused, and the binding receives f.
 	if !h.IsUnapplied() && !p.Shadow.State().IsPaused() && p.Sys.Binding.Receives(f) {
 		return crdt.OpID{}
 	}
@@ -142,7 +146,7 @@ func hasUnsentRedaction(p *plan.FieldPlanner, f crdt.Field) bool {
 	return ok && !sh.Observed.Equal(observed) && lossOf(p, f, sh.Observed.Tuple(), observed) == plan.TextConcealed
 }
 
-// conceals reports whether the update in carries out a redaction in a withdrawable field.
+// conceals reports whether an update (the intent in) carries out a redaction in a withdrawable field.
 func conceals(p *plan.FieldPlanner, in *plan.Intent) bool {
 	for f, w := range in.Fields.All() {
 		if IsWithdrawable(p.Pact, f) && writeConceals(p, f, w) {

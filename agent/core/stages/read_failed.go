@@ -14,8 +14,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// This file decides what follows a failed read. A temporary fault is retried with backoff. A linked record that is not found or
-// is forbidden gets a hold, and is not treated as deleted, because it may only be hidden from the agent's account.
+// This file decides what follows a failed read. A temporary fault is retried with backoff. A linked record that is not found or is
+// forbidden gets a hold, and is not treated as deleted, because it may only be hidden from the agent's account.
+//
+// Terms: a listing is a system's answer to a poll for changed records. A live edit is a change that a user has just made, as
+// opposed to the work of a backfill or a sweep. A restored record has gone back in time with its system, and its hold
+// (BrakeRestored) asks an operator which values should win.
 
 // MaxUnlinkedReads limits the attempts to read a listed record that is not synced and that the system does not return.
 const MaxUnlinkedReads = 10
@@ -38,6 +42,7 @@ func ReadFailed(p *CallInput, e *event.ReadFailed) {
 	notFound := fault.Class == connectors.ClassNotFound
 	if !linked && notFound {
 		p.Do(plan.ForgetUnlinked)
+		// The record is gone, so its holds are obsolete. If it was a duplicate that the agent had created, it is not read again.
 		if p.CloseHoldWithCode(p.LocalID(), model.CodeRecordInvalid, model.CodeMatchFailed, model.CodeRecordBug); p.Call.Duplicate != nil {
 			p.CloseHold(p.LocalID(), "")
 			return
@@ -61,7 +66,9 @@ func ReadFailed(p *CallInput, e *event.ReadFailed) {
 		again.AtMillis = p.Now + max(fault.RetryAfter, model.MinRetryDelay).Milliseconds()
 		p.Do(again)
 	case !notFound && fault.Class != connectors.ClassDenied:
+		// The fault is temporary. The read is retried with backoff, and no sooner than the system has asked.
 		again.AtMillis, again.Backoff, again.Attempts, again.Cause = p.Now+fault.RetryAfter.Milliseconds(), true, p.Call.Attempts, p.Call.Cause.Next()
+		// Alone means that the system works otherwise, so the fault lies with this record.
 		if e.Alone && p.Call.Attempts >= maxQuietReads {
 			holdUnread(p, model.CodeRecordInvalid, "the system lists changes, but fails to return this record; it is retried: "+fault.Message)
 		}
@@ -92,6 +99,8 @@ func handleMissing(p *CallInput, fault *model.Fault) {
 	}
 	switch synced := sh != nil && sh.State() == shadow.Synced; {
 	case !synced && p.Call.Attempts >= MaxUnlinkedReads:
+		// The agent gives up. The record leaves the index of natural keys, so that it no longer keeps a record with its key from
+		// being created.
 		p.Do(plan.UnindexUnlinked)
 	case !synced:
 		// The record may come back.
@@ -138,6 +147,7 @@ func holdAbsent(p *CallInput, fault *model.Fault) (poll bool) {
 	a := model.Absence{Merged: fault.MergedInto != "", Moved: fault.Moved, Denied: fault.Class == connectors.ClassDenied}
 	switch {
 	case a.Moved:
+		// The system says that the record is now outside the scope, as in another project. That needs no operator.
 		h.Quiet = true
 	case a.Denied:
 		h.Code = model.CodeDenied

@@ -17,6 +17,10 @@ import (
 // system's history could not tell the same. Start at saveShadowDigest.
 //
 // A table that keeps a position in its database needs no digests. It has plain links, which are link registers without a digest.
+//
+// To publish a digest is to send it to the hub in the link register. Most systems keep a history of each record's changes. A
+// digest has a history mark, the ID of the newest entry in that history, so that a rebuilt store can tell which changes came
+// later.
 
 // shadowDigestState is what [Confirm] notes for saveShadowDigest, which runs at the end of the read.
 type shadowDigestState struct {
@@ -35,17 +39,20 @@ type fieldState struct {
 	Version  crdt.OpID
 }
 
-// currentShadowDigest returns the shadow digest of the shadow as it is now. It leaves out fields
-// whose local edit is held unpublished, so that a rebuilt store captures that edit again.
+// currentShadowDigest returns the shadow digest of the shadow as it is now. It leaves out fields whose local edit is held and was
+// not sent, so that a rebuilt store captures that edit again.
 func currentShadowDigest(p *plan.Planner) *model.ShadowDigest {
 	mapped := p.Sys.Binding.Fields()
 	c := model.NewShadowDigest(plan.LastMark(p.Rec.History), len(mapped))
 	for _, f := range mapped {
 		sh := p.Shadow.Fields.Get(f)
+		// A field without values was never compared. The elements of a set count only up to a limit, which bounds the digest's
+		// size.
 		if _, element := f.ElementOf(); sh.Observed == "" || element && c.Len() >= model.MaxShadowDigestFields {
 			continue
 		}
 		h, held := p.Hold(p.Shadow.ID, f)
+		// An outgoing hold keeps an edit from being sent. The hold of a conflict is the exception, because that edit was sent.
 		if !held || !h.Outgoing || h.IsConflict() {
 			c.Add(f, &sh)
 		}
@@ -93,6 +100,7 @@ func saveShadowDigest(p *Planners, state shadowDigestState) {
 	if p.KeepsPosition(p.System) {
 		changed := func(was fieldState) bool { return p.DesiredID(p.Key(was.Field)) != was.Version }
 		// A plain link depends only on the natural key, and on whether the record is exempt from matching the binding.
+		// force covers the exemption. The natural key has changed if one of its fields has a new version in the pact.
 		if force || !state.published && slices.ContainsFunc(before, changed) {
 			p.Do(plan.PublishPlainLink)
 		}
@@ -110,6 +118,9 @@ func saveShadowDigest(p *Planners, state shadowDigestState) {
 		return
 	}
 	current := currentShadowDigest(p.Planner)
+	// A new digest is needed for the first field that meets three conditions. This read has changed its shadow, or the link has no
+	// digest yet. The new digest would say something else about the field than the saved digest. And the history cannot explain
+	// it.
 	needed := force
 	for _, was := range before {
 		f, now := was.Field, stateOf(p.Planner, was.Field)
@@ -178,8 +189,8 @@ func keylessCopies(p *entries.Planner) []string {
 	return copies[max(0, len(copies)-model.MaxShadowDigestCopies):]
 }
 
-// needsShadowDigest reports whether a rebuilt store could not recognize the result of the write in. That is so for the update or
-// the deletion of an entry, and for a new comment without a correlation key.
+// needsShadowDigest reports whether a rebuilt store could not recognize the result of a write (the intent in). That is so for the
+// update or the deletion of an entry, and for a new comment without a correlation key.
 func needsShadowDigest(p *plan.Planner, in *plan.Intent) bool {
 	if in == nil {
 		return false
@@ -208,5 +219,7 @@ func historyExplains(p *plan.FieldPlanner, f crdt.Field, changed bool) bool {
 		// The value was checked by the read in which it changed.
 		return true
 	}
+	// If the pact has another version, the field is due for a write anyway. Otherwise the value must convert to the pact's value,
+	// or a rebuilt store would see a difference.
 	return p.DesiredID(p.Key(f)) != sh.Version.ID || plan.MapsTo(p, f, sh.Observed.Tuple())
 }

@@ -54,8 +54,8 @@ const (
 	Synced
 	// Deleted means that the record was deleted in its system, and only that deletion is captured.
 	Deleted
-	// Paused means that the record is restricted or no longer shared. Only withdrawn content is captured, because the other sites
-	// still have that content.
+	// Paused means that the record is restricted or no longer shared. Only withdrawn content, such as a deleted or redacted
+	// comment, is captured, because the other sites still have that content.
 	Paused
 )
 
@@ -79,6 +79,8 @@ func Resolve(p *ResolveInput) (writable bool) {
 		// follower, and it has no edits that could conflict.
 		return true
 	}
+	// Reconcile applies a delete from another system. It is told whether the record has just come back into scope, and whether an
+	// edit is still unsent because the user may be typing.
 	if !lifecycle.Reconcile(p.Entries, &p.Deletion, p.Confirmed.reentered, len(p.Captured.unsettled.Debounced) > 0) {
 		return false
 	}

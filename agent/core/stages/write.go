@@ -17,6 +17,14 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file has the Write stage, which gives a linked record the pact's values. [WriteFromShadow] is a shortcut that saves the
+// read.
+//
+// Terms: a record's revision is a value that its system changes with each edit, and a conditional write fails if the revision has
+// changed since the read. Unsettled edits are local values that Capture has neither sent nor accepted: they are debounced, because
+// the user may still be typing, or are about to be reverted. A delta is a write that adds to a counter, or adds and removes
+// elements of a set, instead of replacing the value.
+
 // WriteInput is what [Write] reads.
 type WriteInput struct {
 	*Planners
@@ -34,11 +42,13 @@ func Write(p *WriteInput) {
 	if p.Writable {
 		startWrite(p)
 	}
-	// The system has refused a write to this record. Any change of the record may have removed the cause.
+	// The system has refused a write to this record. Any change of the record may have removed the cause. So the write is retried
+	// if state, a fingerprint of this read, differs from the fingerprint after the last attempt.
 	if p.Record(p.ID).Holds.Watched {
 		state := fmt.Sprintln(p.Rec.Revision, len(p.Rec.Comments()), len(p.Rec.Attachments()), hex.EncodeToString([]byte(model.Digest(p.Rec.Fields))))
 		p.Do(plan.RetryIfChanged{State: state})
 	}
+	// Report a counter that is below zero, and a redacted text that this system still shows.
 	plan.ReportNegative(p.Fields)
 	updateKept(p.Fields)
 	saveShadowDigest(p.Planners, p.Confirmed.shadowDigest)
@@ -68,14 +78,19 @@ func writeFields(p *plan.FieldPlanner, unsettled plan.Unsettled, missing map[crd
 		return false
 	}
 	in := &plan.Intent{
+		// Mark is a history mark: the ID of the newest history entry. The entries after it show what happened around the write.
 		Kind: connectors.WriteUpdate, Record: p.ID, Key: p.Rec.Key, Revision: p.Rec.Revision, Mark: plan.LastMark(p.Rec.History), Fields: planned,
 	}
+	// An update of counters alone can be sent again safely, in a system that applies each delta only once.
 	if plan.SeparateDeltas(p.Context, in) {
 		p.Start(plan.StartWrite{Intent: in, Deltas: true})
 		return true
 	}
 	w := updateOf(p, in)
+	// If the update masks words or removes a credential, the connector also removes them from earlier versions of the text.
 	w.Redact = conceals(p, in)
+	// Sets and counters are written as deltas where possible. Each result is true if a whole value is replaced instead, so that
+	// only a conditional write protects a user's concurrent change.
 	wholeSet, wholeNumber := plan.CollapseSets(p.Context, &w), plan.ConvertToDeltas(p.Context, &w)
 	if (wholeSet || wholeNumber) && w.IfRevision == "" {
 		p.WaitLonger("without a revision, replacing a set or counter could lose an edit")
@@ -150,8 +165,11 @@ func isSettled(p *plan.Planner) bool {
 	case !CanWriteFromShadow(&p.Sys.Capabilities), sh.Revision == "":
 		return false
 	case sh.State() != shadow.Synced, sh.SplitWrites, isOutdated():
+		// The record is paused or deleted, its fields are written one by one after a refusal, or its shadow is unreliable. That is
+		// so if the last read lacked a field, or if the store was restored or the binding has changed since that read.
 		return false
 	case life.IsZero(), plan.IsDeleted(&life), hasOpenWork():
+		// The shared record is incomplete or deleted, or a write or a hold awaits the next read.
 		return false
 	}
 	// While a conflict is open, a policy for the initial sync other than newest may restore the local value of any field.
@@ -161,6 +179,7 @@ func isSettled(p *plan.Planner) bool {
 // isUpToDate reports whether [Resolve] and [Write] have nothing to do for a row whose edits are captured. That is true of nearly all
 // rows of a bulk change.
 func isUpToDate(p *Planners, unsettled plan.Unsettled) bool {
+	// The shortcut is only for a table that keeps a position, and that has neither entries nor fields that an expression computes.
 	onlyScalars := p.KeepsPosition(p.System) && p.Entries.Children == nil && len(p.Sys.Derived) == 0
 	return onlyScalars && len(p.Conflicts) == 0 && !p.Record(p.ID).Holds.Watched && isSettled(p.Planner) && plan.IsCurrent(p.Fields, unsettled)
 }

@@ -17,15 +17,22 @@ import (
 // This file decides what follows a write. [WriteEnded] tells three results apart. A write that has succeeded stays open until a
 // read confirms it (succeed). A write that may have happened, as after a timeout, stays open in doubt (doubt). A write that has
 // had no effect is closed, and is then retried or held (fail). [Found] handles the search for a create that is in doubt.
+//
+// Terms: a retry is a new write, planned from a new read after the old write was closed. A repetition sends the same open write
+// again. It is used only for additions to counters, in a system that applies the writes of one correlation key only once. A
+// refusal is the system's answer that a write is invalid or forbidden. A late create is a create that timed out and was given up,
+// but took effect after all. A listing is a system's answer to a poll for changed records. To publish a link is to send it to the
+// hub in the link register, and a plain link is a link without a shadow digest. The variable named in is always the write's
+// intent.
 
 // maxEntryNotFound limits the retries of a change to an entry that reads return but writes do not find.
 // Some systems report a missing permission in that way.
 const maxEntryNotFound = 3
 
-// maxFailedUpdates is how often an update is repeated after an internal server error before it is held.
+// maxFailedUpdates is how often an update is retried after an internal server error before it is held.
 const maxFailedUpdates = 3
 
-// maxFailedWithFiles is how often the write of a comment with files is repeated after a temporary failure.
+// maxFailedWithFiles is how often the write of a comment with files is retried after a temporary failure.
 const maxFailedWithFiles = 2
 
 // firewallStatuses are the HTTP statuses with which a firewall blocks a request. Connectors report such error pages as
@@ -65,6 +72,8 @@ func WriteEnded(p *CallInput, e *event.Written) (out WriteOutcome) {
 		out.ReadBack = readBack(p, e, in)
 	default:
 		fault := asDenial(in, e.Fault)
+		// The write has certainly had no effect, unless the answer was lost (ambiguous) or unreadable (malformed). A failed
+		// repetition proves nothing either, because the first attempt may have taken effect.
 		if fault.Class != connectors.ClassAmbiguous && fault.Class != connectors.ClassMalformed && !in.IsRepetition() {
 			fail(p, in, fault)
 		} else if due, attempts := doubt(p, in, fault, e.Record != nil); due {
@@ -95,10 +104,12 @@ func journalResult(p *CallInput, e *event.Written, in *plan.Intent) {
 	p.Journal(subject, l)
 }
 
-// succeed keeps a successful write open until a read has shown its result. After a create, it links the new record. due says how
-// [Confirm] must publish that link, if the record was read back.
+// succeed keeps a successful write open until a read has shown its result. After a create, it links the new record. link.Due says
+// how [Confirm] must publish that link, if the record was read back.
 func succeed(p *CallInput, e *event.Written, in *plan.Intent) (link NewLink) {
+	// The success may mean that a permission has been granted, so similar writes that the system has refused are tried again.
 	p.Do(plan.RetryAlike{Intent: in})
+	// From now on the write waits for its read-back. The receipt is what the system has returned, such as the new record's key.
 	in.State, in.SinceMillis, in.Receipt = plan.IntentDone, p.Now, e.Receipt
 	switch {
 	case in.Kind != connectors.WriteCreate:
@@ -112,6 +123,10 @@ func succeed(p *CallInput, e *event.Written, in *plan.Intent) (link NewLink) {
 	case e.Record == nil:
 		// Confirm does not follow, so LinkCreated publishes the link itself.
 	case p.Sys.Capabilities.History || p.Rec.Deleted || in.MayExist || p.Call.Relinks:
+		// The link goes out without a shadow digest in four cases. With a history, a rebuilt store can recover the shadow from
+		// that history. If the new record is deleted already, Confirm fills no shadow. With MayExist, the record may be the copy
+		// of a lost store, so its shadow has yet to be recovered. With Relinks, the shared record has had a link here before, and
+		// only a first link carries the digest.
 		link.Due = PlainLinkDue
 	default:
 		// In a system without a history the link needs a shadow digest. A first link can carry the digest in the same op.
@@ -159,19 +174,22 @@ func retry(p *plan.Planner, it model.Item, attempts uint64, fault *model.Fault) 
 	})
 }
 
-// doubt keeps a write open whose result is ambiguous, and schedules the read that decides it. That read repeats an update that
-// has not taken effect. So only the read after the first attempt is immediate, and later reads back off.
+// doubt keeps a write open whose result is ambiguous, and schedules the read that decides it. If an update has not taken effect,
+// that read leads to another attempt. So only the read after the first attempt is immediate, and later reads back off.
 //
 // wasRead is true if the record was read after the write. due is true if the caller must sync that read-back, or else queue a
 // read. attempts is the number of attempts that precede that read.
 func doubt(p *CallInput, in *plan.Intent, fault *model.Fault, wasRead bool) (due bool, attempts uint64) {
 	if isRefusal(fault) {
-		// Without its correlation key the write is not repeated. The system would reject another repetition too.
+		// Only a repetition gets here with a refusal, and the system would refuse the next repetition too. Clearing the
+		// correlation key ends the repetitions, because [plan.Env.CanRepeat] requires that key. A read then decides the write.
 		in.Correlation = ""
 	}
 	in.Reply = plan.ReplyOf(fault)
 	p.Do(plan.DoubtWrite{Intent: in})
-	// An update that keeps causing an internal server error must not block the record's other changes. The hold closes if a read shows its effect.
+	// An update that keeps causing an internal server error (ReplyFailed) must not block the record's other changes. The hold
+	// closes if a read shows its effect. The update is held after maxFailedUpdates attempts, or at once if it retries a held
+	// field. An update that applies a delete, or that can be repeated, is not held here.
 	plainUpdate := in.Kind == connectors.WriteUpdate && !in.AppliesDelete() && in.Correlation == ""
 	if in.Reply == plan.ReplyFailed && plainUpdate && (isRetry(p, in) || in.Attempts >= maxFailedUpdates) {
 		holdRefusedField(p, in, fault, model.CodeFailed)
@@ -183,9 +201,11 @@ func doubt(p *CallInput, in *plan.Intent, fault *model.Fault, wasRead bool) (due
 	case p.Call.Reading:
 		// A read is in flight, and the read-back replaces it.
 	case in.Attempts > 0:
+		// Earlier attempts have failed too, so the read backs off.
 		retry(p.Planner, plan.WorkItem(in), in.Attempts, fault)
 		return false, 0
 	case !wasRead:
+		// The read is due at once. It carries the count of one attempt, so that a further failure backs off.
 		p.Do(plan.Wait{Place: plan.LocalPlace(p.System, in.Key), AtMillis: p.Now, Attempts: 1, Reason: "a write is in doubt"})
 		return false, 0
 	}
@@ -195,6 +215,7 @@ func doubt(p *CallInput, in *plan.Intent, fault *model.Fault, wasRead bool) (due
 // fail closes a write that has had no effect. Depending on the fault, it then queues the record, retries with backoff, or opens a
 // hold.
 func fail(p *CallInput, in *plan.Intent, fault *model.Fault) {
+	// The next attempt to write a file downloads its content again.
 	if p.CloseWrite(in); in.Collection == connectors.Attachments {
 		p.Do(plan.ForgetFetched{Child: in.Child})
 	}
@@ -215,7 +236,9 @@ func fail(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	case notFound && in.IsEntryWrite(): // the next read shows whether the record or the entry is missing
 		retry(p.Planner, it, in.Attempts, fault)
 	case notFound && p.Call.Tombstone:
-		// A listing has reported the deletion during the write. A backoff would be wrong, because no later listing would end it.
+		// A listing has reported the record as deleted during the write, so the record is read at once to handle that delete. The
+		// next case would back off, and rely on a listing that names the record to end that backoff early. But that listing has
+		// come already, and will not come again.
 		p.Enqueue(it)
 	case notFound:
 		if p.Shadow == nil {
@@ -232,13 +255,16 @@ func fail(p *CallInput, in *plan.Intent, fault *model.Fault) {
 
 // holdRefused holds the part of a write that the system has refused, and retries the rest.
 func holdRefused(p *CallInput, in *plan.Intent, fault *model.Fault) {
-	// A delete may be refused because other rows still refer to the row. An update that was to unblock a delete may be refused too.
+	// A delete may be refused because other rows still refer to the row. Before it deletes such a blocked row, the agent may
+	// update it, to clear a foreign key or to free a unique value. If the binding's policy is to delete, an update that applies a
+	// delete can only be that update. In both cases the delete is retried later.
 	blockedDelete := in.Kind == connectors.WriteDelete && fault.Class == connectors.ClassInvalid && (fault.ForeignKey || p.Call.IsTarget)
 	unblocksDelete := in.Kind == connectors.WriteUpdate && in.AppliesDelete() && p.Sys.OnDelete.Delete
 	switch {
 	case blockedDelete, unblocksDelete:
 		lifecycle.RetryDelete(p.Planner, in, fault.Message)
 	case in.AppliesDelete():
+		// The system has refused the binding's on_delete for another reason, so an operator must look at it.
 		p.OpenHold(model.Hold{
 			Record: in.Record, Key: in.Key, Code: model.CodeDeletedElsewhere, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID,
 			Message: "the record was deleted on another side, and this system rejected the action for deleted records: " + fault.Message,
@@ -256,7 +282,7 @@ func holdRefused(p *CallInput, in *plan.Intent, fault *model.Fault) {
 }
 
 // rejectPerson calls [plan.RejectPerson] for a record that may have no link. handled is true if the system has refused a person,
-// such as an assignee. The write must then be repeated without that person.
+// such as an assignee. The write must then be retried without that person.
 func rejectPerson(p *CallInput, in *plan.Intent, fault *model.Fault) (handled bool) {
 	p.Unlinked(func() { handled = plan.RejectPerson(p.Fields, in, fault) })
 	return handled
@@ -268,6 +294,8 @@ func rejectPerson(p *CallInput, in *plan.Intent, fault *model.Fault) (handled bo
 func holdRefusedField(p *CallInput, in *plan.Intent, fault *model.Fault, code string) {
 	retried, alone := isRetry(p, in), in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
+		// IsBlocked means that a unique value is taken or a foreign key is violated. The field that such an error names is
+		// trusted.
 		mayBeMisnamed := retried && !fault.IsBlocked()
 		if _, named := w.Writes.Lookup(fault.Field); !alone && (!named || mayBeMisnamed) {
 			continue
@@ -277,6 +305,11 @@ func holdRefusedField(p *CallInput, in *plan.Intent, fault *model.Fault, code st
 			// The hold is quiet, because the author of the value is told, and nobody else can help.
 			h.Code, h.Quiet = model.CodeUnsupported, true
 		}
+		// A blocked write may succeed once another record has changed. That is not assumed for a counter, which is the only kind
+		// of field that is not Versioned.
+		//
+		// Unverified means that the system may have blamed the wrong field, so the next read retries the write. That is possible
+		// if the update had several fields, unless the write is blocked.
 		blocked := fault.IsBlocked() && plan.KindOf(p.Pact, f).Versioned()
 		p.Refuse(h, model.RefusalCause{
 			Parent: in.Record, Subject: string(h.PactField()), Denied: fault.Class == connectors.ClassDenied, Blocked: blocked, Unverified: !alone && !blocked,
@@ -334,6 +367,8 @@ func endUnsubscribe(p *CallInput, in *plan.Intent, fault *model.Fault) {
 		retry(p.Planner, plan.WorkItem(in), in.Attempts, fault)
 		return
 	}
+	// The hold says that the shared record cannot be created, because that local record has its natural key. It now gets the
+	// version of the unsubscribe, and its message ends with the outcome.
 	if h, _ := p.Hold(in.Record, ""); h.Code == model.CodeKeyOutOfScope {
 		h.Version, h.Message = in.EntryVersion, strings.TrimSuffix(h.Message, lifecycle.UnsubscribeWaits)+ending
 		p.OpenHold(h)
@@ -380,11 +415,14 @@ func Found(p *CallInput, shared *plan.SharedFacts, fault *model.Fault) {
 func isCreated(p *CallInput, r plan.FoundRecord) bool {
 	// A record that is linked already does not count. A user's clone of a record has the same correlation key, for example.
 	if !r.Linked.IsZero() && p.HoldCode(r.Linked) != model.CodeReplaced {
-		// After this read, the next lookup knows whether the system has reused the local key.
+		// But the link may be outdated: the linked record may be gone, and the system may have given its local key to the record
+		// that the agent has created. So that key is read. If the read shows a different record, the linked shared record gets the
+		// hold CodeReplaced, and the next lookup passes this test.
 		p.Enqueue(model.KeyItem(r.Key))
 		return false
 	}
 	// If the shared record was linked here before, a deleted record may be its old copy, from before it was deleted and restored.
+	// A record that an operator has unlinked (Excluded) never counts.
 	link := p.LinkRegister(p.ID)
 	return !r.Excluded && (link.IsZero() || !r.Tombstone)
 }
