@@ -23,6 +23,10 @@ import (
 // content. The agent stores that hash and the size as the file's sum. A file from another system is fetched
 // (effect.FetchAttachment) before its copy is written. The rest of the record keeps syncing meanwhile, except that a comment may
 // wait for its own files, and a change of status may wait for that comment.
+//
+// Terms: c is a local file as it was just read, and e is a shared entry. An entry link pairs the two. Besides the hash, a file's
+// sum has ListedBytes and ListedDigest, the size and the digest that the system itself first reported. The step's budget limits
+// what one transaction writes to the store, and the remaining work is left to a later step.
 
 // fillFileSums sets the stored SHA-256 and actual size on local attachments that were read before.
 func fillFileSums(p *Planner, observed []connectors.Entry) {
@@ -110,6 +114,7 @@ func requestFileSum(p *Planner, rule model.CollectionRule, c *connectors.Entry) 
 		holdEntry(p, rule, child, model.CodeFileSize, "the file is not sent, because it exceeds the size limit in the rules", rule.ChoosesBytesMax())
 		return true
 	}
+	// An earlier download has shown that the file is too large, so it is not downloaded again.
 	if h, held := p.Hold(child, rule.Field()); held && h.Code == model.CodeFileSize {
 		return true
 	}
@@ -130,9 +135,11 @@ func ensureFileFetched(p *Planner, rule model.CollectionRule, e *entry) bool {
 		})
 		return false
 	}
+	// The file has a text that is too long for the system. The agent has that text already, so there is nothing to fetch.
 	if e.overflow != "" {
 		return true
 	}
+	// The entry may turn out to be a local file whose hash is still unknown. A copy would then attach that file twice.
 	if mayBeUnreadLocalFile(p, e) {
 		return false
 	}

@@ -12,8 +12,12 @@ import (
 // 200 old comments does not engage the brake.
 //
 // The file also moves the holds of entries when their record gets a new local key.
+//
+// Terms: child is the ID of a shared entry. A merge is a user's merge of two tickets, which moves the entries of one ticket to the
+// other. The step's budget limits what one transaction writes to the store, and the remaining work is left to a later step.
 
-// isAfterLink reports whether atMillis, on the agent's clock, is after the record was linked.
+// isAfterLink reports whether atMillis, on the agent's clock, is after the record was linked. The time of the link is the stamp of
+// its link register. Stamps follow the hub's clock, and subtracting AheadMillis converts to that clock.
 func isAfterLink(p *Planner, atMillis int64) bool {
 	return atMillis-p.Self.AheadMillis > p.LinkRegister(p.Shadow.ID).Op.Stamp.Millis()
 }
@@ -45,8 +49,9 @@ func brakeOutgoingEntry(p *Planner, rule model.CollectionRule, child crdt.Record
 	return p.ApplyBrake(model.BrakeChangeOut, outgoingHold(p, rule, child, "", "the entry is not sent, because local changes exceeded the hourly limit"))
 }
 
-// brakeIncomingEntry applies the brake to a write of the copy of e, and reports whether the write is held. The removal of a
-// deleted entry does not count. Neither does the first copy of an entry that is older than the record's link.
+// brakeIncomingEntry applies the brake to a write of the copy of e, and reports whether the write is held. The removal of a deleted
+// entry does not count. Neither does the first copy of an entry that is older than the record's link. A correction, which is a
+// further comment with an edited text, is not a first copy, and so counts.
 func brakeIncomingEntry(p *Planner, e *entry, kind connectors.WriteKind) bool {
 	if e.deleted || kind == connectors.WriteAddEntry && !e.correction && !isAfterLink(p, e.atMillis) {
 		return false
@@ -61,6 +66,7 @@ func brakeIncomingEntry(p *Planner, e *entry, kind connectors.WriteKind) bool {
 // stops when the step's budget is exhausted.
 func moveEntryHolds(p *Planner) {
 	children := p.Children[p.Shadow.ID]
+	// An entry's hold is stored under the field "" if it concerns a write of the copy, and otherwise under the collection's field.
 	fields := []crdt.Field{""}
 	for _, rule := range p.Sys.Binding.Collections() {
 		fields = append(fields, rule.Field())

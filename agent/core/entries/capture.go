@@ -25,6 +25,11 @@ import (
 // Throughout, c is a local entry as it was just read, e is a shared entry, and child is the ID of a shared entry. An entry link
 // connects c with e. A linked local entry is either the original, which was added in this system, or a copy that the agent wrote.
 // The main risk is to mistake a copy without a link for a new entry, and so to send a comment back to its author.
+//
+// Terms: Author.Self is true for an entry of the agent's account. To withdraw an entry is to delete it in the pact, so that the
+// other systems remove their copies. The step's budget limits what one transaction writes to the store, and the remaining work is
+// left to a later step. An earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its
+// successor.
 
 // collectionCtx holds one child collection of a freshly read record, with its entry links.
 type collectionCtx struct {
@@ -104,7 +109,8 @@ func Capture(p *Planner, in *plan.Intent) (duplicates []shadow.EntryLink) {
 
 // captureCollections does the work of [Capture]. If the step's budget runs out, it queues the record again and stops.
 func captureCollections(p *Planner, in *plan.Intent) {
-	// A user's record has just been shared with its description, which the user may soon correct.
+	// A user's record has just been shared, so its shadow has no update time yet. The user may soon correct its description.
+	// RecheckSoon has the record read again for a while, in a system that does not list edits of comments.
 	if p.Shadow.Updated == 0 && !p.Rec.CreatedBy.Self && len(p.Sys.Binding.Collections()) > 0 {
 		p.Do(plan.RecheckSoon)
 	}
@@ -154,6 +160,8 @@ func captureEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 		return
 	}
 	ready, problem := prepareNewEntry(p, l, in, c)
+	// A comment's new files are emitted before the comment. emitFilesOf does that, and returns true if the comment must wait for
+	// them.
 	if !ready || problem == nil && emitFilesOf(p, l, in, c, childIDOf(p, l, c)) {
 		return
 	}
@@ -166,9 +174,11 @@ func captureEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 // If ready is true and problem is set, the caller holds the entry. If ready is false, nothing is left to do: the entry was linked
 // as a copy, is not meant to be shared, or waits, for example for the hash of a file.
 func prepareNewEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (ready bool, problem *model.Problem) {
+	// The entry was synced as part of a ticket that a user has merged into this ticket, or the agent wrote the entry itself.
 	if skipCarriedEntry(p, l, c) || c.Author.Self && recognizeOwnEntry(p, l, in, c) {
 		return false, nil
 	}
+	// Another tool had synced the entry before an operator linked the record with its existing copy.
 	if beforeCutoff(p, p.Shadow.ID, childIDOf(p, l, c), agentMillis(p, c.At)) {
 		return false, nil
 	}
@@ -185,6 +195,8 @@ func prepareNewEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connector
 	case c.Author.Self && p.KeyWaits.GetEntries() > 0:
 		p.WaitLonger("an entry may be the copy of one whose encryption key has not arrived")
 	default:
+		// An entry with a problem is ready to be held. A file may still have to wait, for two reasons: it is loose, which means that
+		// its comment is unknown, or its hash is unknown. The two calls arrange that wait, or hold the file.
 		return problem != nil || !keepLooseFile(p, l, c) && !requestFileSum(p, l.rule, c), problem
 	}
 	return false, nil
@@ -197,6 +209,8 @@ func recognizeOwnEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connect
 		// The open write may have added the entry, and ConfirmWrite decides whether it did.
 		return true
 	}
+	// The entry is the agent's if it comes from a write that had timed out, if it matches a shared entry, if an earlier sync has
+	// added it, or if it is the comment of on_delete. The first two calls also link the entry.
 	return captureLateEntry(p, l, in, c) || matchOwnEntry(p, l, c) || isFormerCopy(p, c) || IsDeleteComment(p, l.collection, c) ||
 		textFileName.MatchString(c.Name) // the file of a long text that has changed since, written before the store was lost
 }
@@ -213,6 +227,8 @@ func captureLocalOnlyEntry(p *Planner, l *collectionCtx, c *connectors.Entry) {
 	link := new(l.originalLink(c, childIDOf(p, l, c)))
 	_, emitted := loadEntry(p, l.rule, link.Child)
 	if !emitted {
+		// This system sends nothing, but the comment seems to be meant for the other side. Its author gets a note that nobody there
+		// sees it.
 		if l.collection == connectors.Comments && p.Sys.IntroField != "" && plan.IsUnheard(c, p.Now) && p.IsOneWayCopy() {
 			p.Notify(effect.Notice{Kind: effect.NoticeUnheard, Record: p.Shadow.ID})
 		}
@@ -255,7 +271,8 @@ func matchOwnEntry(p *Planner, l *collectionCtx, c *connectors.Entry) (matched b
 			continue
 		case !e.deleted && entryMatches(p, l.collection, c, &input):
 			sourceDigest = e.digest()
-		// In these cases c is known to be the copy of e, although e was changed or deleted since.
+		// In these cases c is known to be the copy of e, although e was changed or deleted since: c has the correlation key of e, or a
+		// link, the shadow digest or an earlier sync names c as its copy.
 		case c.Correlation == p.Correlation(p.Pact, e.child), linked && link.Key == c.Key && !link.Gone,
 			slices.Contains(saved.Copies, model.CopyHash(c.Key, e.child)), isOutdatedFormerCopy(p, l, c, e):
 		default:
@@ -368,6 +385,8 @@ func entryValue(p *Planner, rule model.CollectionRule, c *connectors.Entry, cont
 	if c.Author.Email != "" && slices.Contains(p.PactField(rule.Field()).Share, "email") && !isRelayed {
 		author["email"] = value.Text(c.Author.Email)
 	}
+	// A ticket that follows another record receives only the comments that name a system. A help desk's comments name none, and so
+	// stay out of such tickets.
 	if !p.Sys.Capabilities.IsHelpDesk() { // see entry.system
 		author["system"] = value.Text(p.System)
 	}
@@ -460,7 +479,8 @@ func unlinkEntry(p *Planner, link *shadow.EntryLink) {
 	p.Do(plan.UnlinkEntry{Link: *link})
 }
 
-// addChild indexes an entry that was just emitted.
+// addChild adds an entry that was just emitted to the record's list of shared entries. The next read then finds the entry even if
+// the feed has not returned its ops yet.
 func addChild(p *Planner, child crdt.RecordID) {
 	if children := p.Children; !slices.Contains(children[p.Shadow.ID], child) {
 		children[p.Shadow.ID] = append(children[p.Shadow.ID], child)

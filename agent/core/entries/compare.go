@@ -14,6 +14,12 @@ import (
 // This file compares a record's comments, worklogs and files with the pact for "entente verify", and gives a reason for each
 // difference. It starts at [Compare]. A local entry is an original if it was added in this system, and a copy if the agent wrote
 // it.
+//
+// Terms: an entry link pairs a local entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read,
+// and its SharedDigest is a hash of the shared content that the local entry stands for. The link is Gone if the local entry was
+// deleted. A copy is superseded if the agent could not edit it, and has added the new text as a further comment. A copy exposes
+// content if it still shows what its author has deleted or edited out. A collection is in p.Rec.Partial if the read may lack some
+// of its entries, and also in PublicOnly if it can lack only internal entries.
 
 const hiddenEntries = "the system does not return all entries to Entente's account"
 
@@ -80,6 +86,7 @@ func (c *comparison) compareShared(e *entry) {
 		delete(c.unpaired, link.Key)
 	}
 	switch {
+	// The files that stand in for long texts are not compared, and a deleted entry rightly has no local entry.
 	case isOverflow(e.child), IsFullText(link.Key), local == nil && e.deleted:
 		return
 	case !linked:
@@ -127,6 +134,7 @@ func (c *comparison) addAbsent(e *entry, link *shadow.EntryLink) {
 	// A user has deleted the original, but the pact does not let this site withdraw the entry.
 	case link.Gone && original:
 		d.Reason = verified.OneWay
+	// The entry may exist although the read lacks it: the account may not see it, its key is unknown, or reads are never complete.
 	case !link.Gone && (hidden || link.Key == "" || !capabilitiesOf(p, collection).Complete):
 		d.Reason, d.Message = verified.Unread, hiddenEntries
 	case !original:
@@ -142,6 +150,8 @@ func (c *comparison) compareOriginal(e *entry, link *shadow.EntryLink, local *co
 	same := model.Digest(sharedEntryContent(c.p, c.l.rule, local)) == e.digest()
 	unchanged := link.ObservedDigest == localDigest(link.Collection, local)
 	switch {
+	// The two agree. Either the entry is rightly withdrawn, by itself or with its comment, or it is rightly shared and has equal
+	// content.
 	case e.deleted && (!sends || e.text("name") == nameWithComment), !e.deleted && same && !c.l.excludes(local):
 		return
 	case problem != nil:
@@ -149,6 +159,7 @@ func (c *comparison) compareOriginal(e *entry, link *shadow.EntryLink, local *co
 		return
 	case !sends && !c.l.excludes(local):
 		d.Reason = verified.OneWay
+	// The contents differ, although the link shows no local edit. So no ordinary read would send the difference.
 	case sends && unchanged && !e.deleted:
 		if link.Collection == connectors.Attachments || normalizedBody(c.l.rule.Text(local.Body, local.Format)) == normalizedBody(e.text("body")) {
 			return // the entry is unchanged, and only the binding's conversion of it differs now
@@ -182,6 +193,7 @@ func (c *comparison) compareCopy(e *entry, link *shadow.EntryLink, local *connec
 		return
 	case !unchanged:
 		d.Reason, d.Code, d.Message = verified.Held, model.CodeEntryCopyChanged, "a user changed the copy of an entry from another system; the change is not synced"
+	// The original has changed, and the agent has yet to update the copy.
 	case link.SharedDigest != e.digest() && link.SharedDigest != digestMissingImages:
 		if !c.l.rule.Receives() {
 			d.Reason = verified.OneWay
@@ -218,6 +230,7 @@ func (c *comparison) compareUnpaired(local *connectors.Entry) {
 		return
 	}
 	child := childIDOf(p, l, local)
+	// The entry is a copy from a sync that was removed, or another tool had synced it before the record was linked.
 	if isFormerCopy(p, local) || beforeCutoff(p, p.Shadow.ID, child, agentMillis(p, local.At)) {
 		return
 	}
@@ -232,6 +245,7 @@ func (c *comparison) compareUnpaired(local *connectors.Entry) {
 	if field, ok := p.Pact.Field(l.field); !sends || !ok || !field.MayWrite(p.Config.Site) {
 		return
 	}
+	// A loose file is a file whose comment is unknown. It may stay here for good, or wait for its uploader to finish a comment.
 	switch state := looseStateOf(p, l, local); {
 	case state == looseStays:
 		return

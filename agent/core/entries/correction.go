@@ -32,6 +32,7 @@ func (e *entry) shownBy(p *Planner, c *connectors.Entry) *entry {
 		return file.Comment != "" && file.Comment == c.Key && file.Author.Self
 	}), func(file connectors.Entry) string { return file.Name })
 	shown.author.Late = wording.ShowsTime(c.Body, e.text("body"))
+	// The author's own text may contain the same words, so c is a correction only if it has them more often than e.
 	if n := strings.Count(c.Body, wording.Correction); n > 0 && n > strings.Count(e.text("body"), wording.Correction) {
 		shown.correction = true
 	}
@@ -58,6 +59,7 @@ func (e *entry) shownBody(rule model.CollectionRule) string {
 // already refused this version of a comment.
 func mayUpdateCopy(p *Planner, collection connectors.Collection, e *entry) bool {
 	h, _ := p.Hold(e.child, "")
+	// CodeFailed means a server error or a timeout, which does not show that the system forbids the edit.
 	refused := collection == connectors.Comments && h.IsRefusal() && h.Code != model.CodeFailed && h.Version == e.version
 	return capabilitiesOf(p, collection).Update && !refused
 }
@@ -85,6 +87,7 @@ func supersededCopies(p *Planner, collection connectors.Collection) map[crdt.Rec
 	links := p.Links.In(collection)
 	copies := map[crdt.RecordID][]localCopy{}
 	for _, link := range links {
+		// MissingMillis is set if a read has lacked the copy.
 		if link.Superseded && link.MissingMillis == 0 {
 			copies[link.Child] = append(copies[link.Child], copyOf(p, link))
 		}

@@ -22,6 +22,13 @@ import (
 // Only the original of an entry can change it. For example, if a comment was written in Jira, an edit in Jira updates the copy in
 // ServiceNow. An edit of the copy is not synced, and gets a quiet hold. An original that is deleted or made internal is
 // withdrawn, which makes the other systems remove their copies.
+//
+// Terms: c is a local entry as it was just read, and e is its shared entry. An entry link pairs a local entry with a shared entry.
+// Its ObservedDigest is a hash of the local entry at the last read, and its SharedDigest is a hash of the shared content that the
+// local entry stands for. A link has MissingMillis once a complete read has lacked the entry, and is Gone once the entry counts as
+// deleted. An entry may have two holds: the hold under the field "" concerns the writes of its copy, and the hold under the
+// collection's field concerns a local change. The step's budget limits what one transaction writes to the store, and the remaining
+// work is left to a later step.
 
 // isLocalOriginal reports whether the linked local entry is the original of its child record, as
 // opposed to a copy.
@@ -36,7 +43,9 @@ func isLocalOriginal(p *Planner, link *shadow.EntryLink) bool {
 // held. in is the record's open write, or nil.
 func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, link *shadow.EntryLink) {
 	observed := localDigest(link.Collection, c)
+	// rebuilding is true if the record's shadow was lost with a store, and is not recovered yet.
 	original, rebuilding := isLocalOriginal(p, link), p.IsRebuilding()
+	// A change of a file's content cannot sync, and is held. But an original that must no longer be shared goes on, to be withdrawn.
 	if l.replaced[c.Key] && !link.Gone && !(original && l.excludes(c)) {
 		problem := replacedProblem(original)
 		holdEntry(p, l.rule, link.Child, problem.Code, problem.Message, problem.Keep)
@@ -49,6 +58,8 @@ func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 		h, _ := p.Hold(link.Child, l.field)
 		// A user may have undone a withdrawal that is held.
 		withdrawalHeld := h.Code == model.CodeEntryDeleteDenied || h.Code == model.BrakeDeleteOut.Code()
+		// The entry is also checked during a rebuild, and if the hold for a replaced content may have to close. The last term requires
+		// that the entry is withdrawn exactly if the binding excludes it.
 		unchanged = !rebuilding && !withdrawalHeld && h.Code != model.CodeFileReplaced && l.excludes(c) == (link.SharedDigest == digestWithdrawn)
 	}
 	if unchanged || in != nil && in.Child == link.Child {
@@ -75,6 +86,7 @@ func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 		p.CloseHold(link.Child, l.field) // see holdIfPublished
 		return
 	}
+	// The agent could not remove the copy of a withdrawn entry, and the copy has changed since.
 	if h, _ := p.Hold(link.Child, ""); e.deleted && h.Code == model.CodeEntryNotRemoved && link.ObservedDigest != "" && link.ObservedDigest != observed {
 		link.ObservedDigest, link.SharedDigest = observed, digestWithdrawn // an operator overwrote the copy, as the hold asks
 		putEntryLink(p, link)
@@ -87,6 +99,7 @@ func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 		return
 	}
 	input := entryInputOf(l.rule, e.shownBy(p, c))
+	// The copy has changed since the last read, and does not show the shared content. Usually a user has edited it.
 	if link.ObservedDigest != "" && link.ObservedDigest != observed && !entryMatches(p, link.Collection, c, &input) {
 		// The shadow was lost, so the change may be an update by the agent that the store has forgotten.
 		if rebuilding {
@@ -99,6 +112,7 @@ func compareEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 		holdEntry(p, l.rule, link.Child, model.CodeEntryCopyChanged, "a user changed the copy of an entry from another system; the change is not synced", true)
 		return
 	}
+	// The copy counts as current if it shows the shared content, or if the link does not say which content it stands for.
 	if link.SharedDigest == "" || entryMatches(p, link.Collection, c, &input) {
 		link.SharedDigest = e.digest()
 	}
@@ -131,6 +145,7 @@ func captureEntryChange(p *Planner, l *collectionCtx, in *plan.Intent, c *connec
 		}
 	}
 	if sends {
+		// If the pact forbids a withdrawal, the agent only flags the entry as no longer shared. That flag is cleared here.
 		p.SetUnshared(p.ChildKey(rule.Field(), e.child, ""), false)
 	}
 	p.SpendBytes(len(c.Body))
@@ -232,6 +247,8 @@ const (
 // the system returns the whole collection, or at least all of its public entries.
 func captureMissingEntries(p *Planner, l *collectionCtx, in *plan.Intent) {
 	collection := l.collection
+	// A collection is in p.Rec.Partial if the read may lack some of its entries, and also in PublicOnly if it can lack only internal
+	// entries.
 	publicOnly := slices.Contains(p.Rec.PublicOnly, collection)
 	if len(l.entryLinks) == 0 || !capabilitiesOf(p, collection).Complete || slices.Contains(p.Rec.Partial, collection) && !publicOnly {
 		return
@@ -257,7 +274,8 @@ func captureMissingEntries(p *Planner, l *collectionCtx, in *plan.Intent) {
 		}
 		missing = append(missing, link)
 	}
-	// The wait does not depend on MaxStaleness, which is the lag of listings and not of reads.
+	// wait is the time between the two reads that must both lack an entry. It does not depend on the connector's MaxStaleness, which
+	// is the lag of its lists of changes and not of reads.
 	why, wait := causeMissing, model.MinAmbiguousWait
 	switch emptied := len(missing) == known; {
 	case emptied && (known > maxRemovedTogether || known > maxEmptiedByUser && collection != connectors.Attachments):
@@ -307,6 +325,8 @@ func captureRemovedEntry(p *Planner, l *collectionCtx, link *shadow.EntryLink, w
 	switch {
 	case link.Duplicate:
 		p.CloseHold(link.Child, "")
+	// There is nothing to report if the shared entry is unknown, or if the user has deleted an old copy that a newer copy has
+	// replaced.
 	case !ok, link.Superseded && !e.deleted:
 	case isLocalOriginal(p, link):
 		if !e.deleted && !emitWithdrawal(p, l, &e, link, why) {

@@ -37,10 +37,14 @@ import (
 // A follower is a ticket that only receives the status and the comments of another shared record, as when a second customer has
 // reported the same bug.
 //
-// A ticket into which a user has merged other tickets also receives the entries of those tickets.
+// A ticket into which a user has merged other tickets also receives the entries of those tickets. An entry that such a merge has
+// moved here is called carried.
 //
 // A record's cutoff names the entries that another tool had synced before an operator paired the record, which means linking it
 // with an existing copy. Those entries are not synced again.
+//
+// An earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its successor. A help desk
+// is a system in which customers write to a company.
 
 // roleCustomer is the role of an author who is a customer.
 const roleCustomer = "customer"
@@ -168,6 +172,7 @@ func loadEntries(p *Planner, rule model.CollectionRule) []entry {
 	out := mergedEntries(p, rule)
 	out = slices.Grow(append(out, overflowEntries(p, rule)...), len(children))
 	for _, child := range children {
+		// A follower knows each entry under an ID of its own, the alias. For any other record, the alias is the ID itself.
 		e, ok := loadEntry(p, rule, p.AliasOf(child))
 		if ok {
 			out = append(out, e)
@@ -198,6 +203,7 @@ func loadEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID) (e en
 	}
 	val, isReadable := p.Readable(&r)
 	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
+	// CheckFeedOp and CheckValue say why the pact forbids an op or a value. The check is needed because a partner may send anything.
 	if !isReadable || lifeErr != nil || p.Pact.CheckFeedOp(&life.Op) != "" || pact.CheckValue(field, val) != nil {
 		return e, false
 	}
@@ -260,6 +266,7 @@ const cutoffMargin = 10 * time.Minute
 // later entries that exist already, and count as synced too. The hub stores the register, so it survives the loss of the agent's
 // store.
 func CutoffValue(p *Planner, e event.PairCommand) value.Value {
+	// The operator has given the time.
 	if e.SinceMillis != 0 {
 		return value.List(value.Int(e.SinceMillis))
 	}
@@ -326,11 +333,12 @@ func skipCarriedEntry(p *Planner, l *collectionCtx, c *connectors.Entry) bool {
 	return true
 }
 
-// Adopt sets the cutoff register of a record that has just got back the link f from an earlier sync. The register then has two
-// times and no IDs. The first is the earlier sync's cutoff. The second is the time, on the system's clock, up to which the
-// entries of the agent's account count as copies from that sync.
+// Adopt sets the cutoff register of a record that has just been linked again as it was in an earlier sync. f is that former link.
+// The register then has two times and no IDs. The first is the earlier sync's cutoff. The second is the time, on the system's
+// clock, up to which the entries of the agent's account count as copies from that sync.
 func Adopt(p *Planner, f *shadow.Former) {
 	if len(p.Sys.Binding.Collections()) > 0 {
+		// The end of the earlier sync is converted to the system's clock, with a margin for the error of that conversion.
 		ended := f.EndedMillis + (p.ClockAhead + plan.MinClockCorrection).Milliseconds()
 		p.SetRegister(p.Key(crdt.CutoffField(p.Config.Site, p.System)), value.List(value.Int(f.CutoffMillis), value.Int(ended)))
 	}
@@ -340,6 +348,7 @@ func Adopt(p *Planner, f *shadow.Former) {
 // be shared in this sync yet.
 func isFormerCopy(p *Planner, c *connectors.Entry) bool {
 	list, ok := loadCutoff(p, p.Shadow.ID)
+	// Only a cutoff that Adopt has set consists of two times. The second time is the end of the earlier sync.
 	return ok && c.Author.Self && list.Len() == 2 && list.At(1).Kind() == value.KindInt && model.Millis(c.At) <= list.At(1).AsInt()
 }
 

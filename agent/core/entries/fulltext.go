@@ -22,6 +22,11 @@ import (
 //
 // The file's name has a hash of its source, which is the field or the comment, and a hash of the text. An edit of the text
 // therefore withdraws the file and adds a new file.
+//
+// Terms: to withdraw a file is to delete it in the pact, so that the other systems remove their copies. An entry link pairs a local
+// entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read, and its SharedDigest is a hash of
+// the shared content that the local entry stands for. A linked record is paused while it is restricted, out of scope, or kept here
+// after another side's delete.
 
 // fullTextKey is the prefix of the local key of a long text's file. The file's name follows the prefix.
 const fullTextKey = "full-text:"
@@ -116,6 +121,8 @@ func captureFullTexts(p *Planner, in *plan.Intent, attachments *collectionCtx) {
 			continue
 		}
 		if !isSourceUnread(p, strings.TrimPrefix(key, fullTextKey)) {
+			// The text has certainly changed, so the withdrawal needs no second read and does not count toward the brake, as for a
+			// redaction.
 			captureRemovedEntry(p, l, &link, causeRedacted)
 		}
 	}
@@ -170,6 +177,8 @@ func isBeginningShared(p *Planner, full *fullText) bool {
 	shared, _ := p.Readable(&r)
 	observed, _ := p.Observed(full.field)
 	sh := p.Shadow.Fields.Get(full.field)
+	// The field must be sent and not held. Its shadow must have both the pact's current version and the value that was just read, so
+	// that no edit is pending in either direction. And the shared text must contain the words which say that it is shortened.
 	return !held && p.Sys.Binding.Sends(full.field) && sh.Version.ID == r.Op.ID() && sh.Observed == shadow.ValuesOf(observed) &&
 		strings.Contains(shared.AsText(), model.ShortenedMark)
 }
@@ -194,6 +203,7 @@ func DerivedIDs(p *Planner) (ids []crdt.RecordID) {
 		return nil
 	}
 	for _, full := range fullTexts(model.ForRecord(p.BindingOf(p.System), p.Rec), p.Rec) {
+		// An entry gets another ID if an earlier entry had its key. Both IDs are possible.
 		for _, reused := range []bool{false, true} {
 			ids = append(ids, LocalEntryID(p, p.Shadow.Key, connectors.Attachments, &full.file, reused))
 		}

@@ -12,6 +12,9 @@ import (
 
 // This file handles comments that show attached images, such as a screenshot. In some systems the text refers to an image by a
 // URL, which exists only once the image is attached there. A comment that was copied before its image is updated afterward.
+//
+// Terms: e is a shared comment. An entry link pairs it with its local copy. The link's SharedDigest is a hash of the shared content
+// that the copy stands for, and the agent updates the copy if that differs from the digest of e.
 
 // imageNames returns the names of the images that the text of e shows.
 func imageNames(rule model.CollectionRule, e *entry) []string {
@@ -41,8 +44,8 @@ func looksLikeFileName(name string) bool {
 	return len(extension) > 1 && !strings.Contains(extension, " ")
 }
 
-// markCommentsMissingImages runs after the write in has added an entry. If the entry is a file, the function schedules an update
-// of each copied comment that shows the file but was written before the file was attached.
+// markCommentsMissingImages runs after a write has added an entry. The intent in describes that write. If the entry is a file, the
+// function schedules an update of each copied comment that shows the file but was written before the file was attached.
 func markCommentsMissingImages(p *Planner, in *plan.Intent) {
 	if in.Collection != connectors.Attachments || !capabilitiesOf(p, connectors.Comments).Update {
 		return
@@ -54,10 +57,14 @@ func markCommentsMissingImages(p *Planner, in *plan.Intent) {
 	links := p.Links.In(connectors.Comments)
 	for _, c := range p.Rec.Comments() {
 		link, linked := links[c.Key]
+		// Only the current copy of a comment is updated, and not a second copy, a copy that a newer copy has replaced, or a user's own
+		// comment.
 		if !linked || link.Duplicate || link.Superseded || isLocalOriginal(p, &link) {
 			continue
 		}
 		e, ok := loadEntry(p, rule, link.Child)
+		// A comment is skipped if its update is due anyway, if it does not show this file, or if the transaction has written too much
+		// already.
 		if !ok || link.SharedDigest != e.digest() || !slices.Contains(imageNames(rule, &e), in.Entry.Name) || p.BudgetExhausted() {
 			continue
 		}

@@ -17,6 +17,11 @@ import (
 // duplicate, which must not be shared as a new comment, and which the agent deletes if it can.
 //
 // To recognize such entries, the store keeps each write that was given up for a while, as an unconfirmed write.
+//
+// Terms: c is a local entry as it was just read, and Author.Self is true if the agent's account has added it. An entry link pairs a
+// local entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read, and its SharedDigest is a hash
+// of the shared content that the local entry stands for. The Mark of a write is the key of the entry that was newest before the
+// write. It is not the glossary's mark.
 
 // unconfirmedAdds returns [plan.Intent.Adds] for all unconfirmed writes of the record.
 func unconfirmedAdds(p *Planner, collection connectors.Collection) (adds []*plan.Intent) {
@@ -46,7 +51,8 @@ func findLateAdd(p *Planner, collection connectors.Collection, c *connectors.Ent
 	return match
 }
 
-// addedEarlier reports whether c has the content of an unconfirmed write, and not the content of the open write in.
+// addedEarlier reports whether c has the content of an unconfirmed write, and not the content of the open write, which is the
+// intent in.
 func addedEarlier(p *Planner, in *plan.Intent, c *connectors.Entry) bool {
 	late := findLateAdd(p, in.Collection, c)
 	return late != nil && entryMatches(p, in.Collection, c, &late.Entry) && !entryMatches(p, in.Collection, c, &in.Entry)
@@ -67,6 +73,8 @@ func captureLateEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connecto
 		p.DropUnconfirmed(late)
 	}
 	link, linked := p.Links.Of(late.Child)
+	// A correction is a further comment with an edited text, in a system that cannot edit the copy. It is rightly a second copy,
+	// unless the linked copy has that text already.
 	corrects := strings.Contains(late.Entry.Body, wording.Correction) && link.SharedDigest != late.ContentDigest
 	if !linked || link.Key == "" || corrects {
 		linkEntry(p, l, c, late.Child, late.ContentDigest)

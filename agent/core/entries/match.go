@@ -20,6 +20,11 @@ import (
 //
 // Some systems add a header or a footer to every comment. If their comments have no correlation key either, a copy can be
 // recognized only by the text that it contains.
+//
+// Terms: c is a local entry as it was just read, and e is a shared entry. Author.Self is true for an entry of the agent's account.
+// An earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its successor. A former
+// copy is a copy that such a sync has added. p.ClockAhead is how far the system's clock is ahead of the agent's, and
+// p.Self.AheadMillis is how far the agent's clock is ahead of the hub's, on which stamps are based.
 
 // IsKeylessOwnComment reports whether c is a comment by the agent's account without a correlation
 // key.
@@ -40,6 +45,7 @@ func enclosesEntry(collection connectors.Collection, c *connectors.Entry, input 
 // other sites, it returns the entry with the longest text that c contains. Failing that, it returns an entry of which c is a
 // truncated copy, or nil.
 func findEnclosedEntry(p *Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
+	// IsRecovered is true if the store was ever restored from a backup or rebuilt.
 	if !p.Self.IsRecovered() || !IsKeylessOwnComment(l.collection, c) {
 		return nil
 	}
@@ -127,6 +133,8 @@ func adoptOrphans(p *Planner, l *collectionCtx, in *plan.Intent) {
 	}
 	for i := 0; i < len(known) && !p.BudgetExhausted(); i++ {
 		e := &known[i]
+		// An orphan is live and comes from this site. An entry is no orphan if a local entry still has its ID, or if the agent is
+		// writing its copy.
 		if e.deleted || e.site != p.Config.Site || shared[e.child] || in.WritesEntry(e.child) {
 			continue
 		}
@@ -193,5 +201,6 @@ func mayBeUnreadLocalFile(p *Planner, e *entry) bool {
 // isTruncatedCopy reports whether c may be a copy of input that the system truncated.
 func isTruncatedCopy(collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
 	text := normalizedBody(c.Body)
+	// A short text may be the beginning of another text by chance.
 	return IsKeylessOwnComment(collection, c) && len(text) >= plan.MinTruncatedBytes && strings.HasPrefix(normalizedBody(input.Body), text)
 }

@@ -7,6 +7,11 @@ import (
 
 // This file keeps copied comments in their order when the system refuses a comment. A reply should not appear before the
 // question, but one comment that the system will never accept must not block the conversation for good.
+//
+// Terms: a refused comment has a hold, and the agent retries it by itself. The hold's Refusal has the state of those retries.
+// AlertMillis is set while the hold is still quiet and waits to alert, and Due is true if the retry is about to happen. An operator
+// may skip the comment, which discards it. An unconfirmed write is a write that the agent has given up, but that may still take
+// effect.
 
 // retryEarlierComments reports whether the comment e must wait for an earlier comment that the system has refused.
 //
@@ -23,6 +28,8 @@ func retryEarlierComments(p *Planner, rule model.CollectionRule, e *entry) (wait
 		if h, _ = p.Hold(h.Record, h.Field); !h.IsRefusal() || h.Refusal.Due || !holdsEarlierComment(p, rule, &h, e) {
 			continue
 		}
+		// The variable own is the hold of e itself. A denied edit of its copy does not count as a refusal of e, because the agent then
+		// adds the text as a further comment.
 		if h.Refusal.AlertMillis != 0 || own.IsRefusal() && !isDeniedUpdate(&own) {
 			return true
 		}
@@ -36,6 +43,7 @@ func retryEarlierComments(p *Planner, rule model.CollectionRule, e *entry) (wait
 // holdsEarlierComment reports whether the hold h belongs to a comment that is older than e, and that is still to be written.
 func holdsEarlierComment(p *Planner, rule model.CollectionRule, h *model.Hold, e *entry) bool {
 	earlier, ok := loadEntry(p, rule, h.Record)
+	// CodeEntryNotRemoved is about removing content from an existing copy, and not about a comment that is still to be added.
 	if !ok || earlier.deleted || earlier.atMillis >= e.atMillis || h.Code == model.CodeEntryNotRemoved {
 		return false
 	}
@@ -60,6 +68,7 @@ func retryIfOlder(p *Planner, h model.Hold, atMillis int64) bool {
 		p.WaitUntil(deadline, "an earlier comment may still take effect")
 		return true
 	}
+	// Release retries the refused write now.
 	h.Refusal.RetryMillis = 0
 	return p.Release(h)
 }

@@ -19,6 +19,9 @@ import (
 // The agent treats that file as the copy of a shared entry, although no pact has such an entry: loadEntries derives it from the
 // text. When the text is edited or withdrawn, the derived entry counts as deleted, and the file is removed like the copy of any
 // deleted entry.
+//
+// Terms: an entry link pairs a local comment or file with the ID of its shared entry, which is called child. An internal entry is
+// visible only to staff.
 
 // The ID of an overflow's entry consists of overflowTag, a hash of its source (the field or the comment), and a hash of the text.
 const (
@@ -61,6 +64,7 @@ func overflowEntries(p *Planner, rule model.CollectionRule) []entry {
 	for i := range wanted {
 		wanted[i].forceInternal = wanted[i].forceInternal || field.Visibility == pact.VisibilityInternal || rule.Hides()
 	}
+	// A system without internal files gets no file for an internal text, because the file would make the text public.
 	wanted = slices.DeleteFunc(wanted, func(e entry) bool { return e.internal() && !caps.Internal })
 	for _, child := range written {
 		if !slices.ContainsFunc(wanted, func(e entry) bool { return e.child == child }) {
@@ -87,8 +91,8 @@ func writtenOverflows(p *Planner) (ids []crdt.RecordID) {
 // commentOverflows returns an overflow's entry for each copied comment that is shortened. written is the result of
 // writtenOverflows.
 func commentOverflows(p *Planner, written []crdt.RecordID) (out []entry) {
-	// marked has the keys of the copies that say that they are shortened. The search omits the mark's parentheses, which a format
-	// may escape.
+	// marked has the keys of the copies that say that they are shortened. They say so with the words model.ShortenedMark. The search
+	// omits the parentheses around those words, because a format may escape them.
 	var marked []string
 	for _, c := range p.Rec.Comments() {
 		if c.Author.Self && strings.Contains(c.Body, strings.Trim(model.ShortenedMark, "()")) {
@@ -106,6 +110,7 @@ func commentOverflows(p *Planner, written []crdt.RecordID) (out []entry) {
 		source := commentSource(link.Child.String())
 		hasFile := slices.ContainsFunc(written, func(id crdt.RecordID) bool { return string(id[:overflowIDBytes]) == overflowPrefix(p, source) })
 		isCurrentCopy := !link.Gone && !link.Duplicate && !link.Superseded && !isLocalOriginal(p, &link)
+		// Only a comment that says that it is shortened, or that has a file already, is converted to see whether it overflows.
 		if !isCurrentCopy || !hasFile && !slices.Contains(marked, key) {
 			continue
 		}
@@ -134,6 +139,7 @@ func fieldOverflows(p *Planner) (out []entry) {
 			continue
 		}
 		r := p.Desired(p.Key(f))
+		// The result is cached for each version of the field, because finding it takes many conversions.
 		o, known := p.Overflows.Lookup(f)
 		if !known || o.Version != r.Op.ID() {
 			v, _ := p.Readable(&r) // null has no overflow

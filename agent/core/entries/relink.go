@@ -11,6 +11,13 @@ import (
 
 // This file repairs the entry links of a record that was restored from a backup, moved, or created anew. Its comments and files
 // may then be missing or have other keys, although no user has deleted or added them. It starts at [RelinkEntries].
+//
+// Terms: A local entry is an original if it was added in this system, and a copy if the agent wrote it. An entry link pairs a local
+// entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read, and its SharedDigest is a hash of
+// the shared content that the local entry stands for. A link has MissingMillis once a complete read has lacked the entry, and is
+// Gone once the entry counts as deleted. CreatedHere is true in the link of an original. A collection is in p.Rec.Partial if the
+// read may lack some of its entries. The step's budget limits what one transaction writes to the store, and the remaining work is
+// left to a later step.
 
 // maxEntryRelinks limits the entry links that one step changes, to keep the transaction small.
 const maxEntryRelinks = 512
@@ -87,16 +94,20 @@ func RelinkEntries(p *Planner, discard bool) (more bool) {
 		}
 		observed := localDigest(link.Collection, c)
 		switch sends, _ := l.rule.Sends(*c); {
+		// The entry is unchanged.
 		case link.ObservedDigest == observed && !link.Gone:
 		case !link.CreatedHere:
 			if current, linked := p.Links.Of(link.Child); linked && current.Key != link.Key && linkedEntry(l.observed, &current) != nil {
 				return // the entry has a newer copy
 			}
+			// The copy's present state is accepted, so that it does not count as a user's edit. Which shared content it shows is unknown.
 			link.ObservedDigest, link.SharedDigest, link.Gone, link.MissingMillis = observed, "", false, 0
+		// The original's present state is accepted, so that Capture finds no change to send.
 		case discard && sends:
 			link.ObservedDigest, link.Gone, link.MissingMillis = observed, false, 0
 			p.CloseHold(link.Child, l.field)
 		}
+		// An unchanged link is stored too if it is not the shared entry's current link, which it then becomes.
 		if *link != was {
 			changed++
 		} else if current, _ := p.Links.Of(link.Child); current == was {

@@ -24,6 +24,11 @@ import (
 // The agent tries the system's ways to remove the content in turn, such as a delete and then an update. The copy's hold records
 // that the first way was refused. If no way works, the agent publishes a report in the entry's crdt.HeldField. The author's agent
 // then opens a hold too; see [ReceiveCopyReport].
+//
+// Terms: e is a shared entry, and c is its local copy. A link's SharedDigest is a hash of the shared content that the copy stands
+// for. plan.TextEdit.Loss grades an edit: TextCut means that a passage, a number or an address was removed, and the higher
+// TextConcealed means that words were masked or a credential was removed. To redact is to black out words, which some systems allow
+// in place of an update. The agent retries a refused write by itself, and Refusal.Due is true when that retry is due.
 
 // rejectedPrefix starts the code of a hold for a write that the system rejected.
 const rejectedPrefix = "system."
@@ -32,12 +37,14 @@ const rejectedPrefix = "system."
 // case if e is deleted, has become internal, or has lost a significant part of its text. c is nil if the read lacks the copy.
 func exposesWithdrawn(p *Planner, rule model.CollectionRule, e *entry, link *shadow.EntryLink, c *connectors.Entry) bool {
 	switch {
+	// The copy was overwritten already.
 	case link.SharedDigest == digestWithdrawn:
 		return false
 	case c == nil:
 		return e.deleted && e.site != p.Config.Site
 	case e.deleted:
 		return true
+	// The copy has the current content, at most without the URL of an image.
 	case link.SharedDigest == e.digest() || link.SharedDigest == digestMissingImages:
 		return false
 	}
@@ -72,12 +79,15 @@ func removals(p *Planner, rule model.CollectionRule, e *entry, c *connectors.Ent
 	w := connectors.Write{Key: p.Rec.Key, Collection: rule.Collection(), Entry: entryInputOf(rule, e.shownBy(p, c))}
 	w.Entry.Key, w.Entry.Internal = c.Key, c.Internal || e.internal() && !e.deleted
 	edit := editOf(p, rule, e, c)
+	// A redaction can only take words out. It can neither add words nor change the visibility.
 	w.Redact = caps.Redact && !e.deleted && !edit.Adds && w.Entry.Internal == c.Internal
+	// An update that makes the copy internal needs a system with internal entries.
 	canUpdate := w.Redact || caps.Update && (!w.Entry.Internal || c.Internal || caps.Internal)
 	if e.deleted {
 		w.Entry.Body = rule.Body(e.shownBy(p, c).author, wording.Withdrawn)
 		canUpdate = canUpdate && w.Collection == connectors.Comments
 	}
+	// An empty body for a text that is not empty means that the text could not be converted.
 	if canUpdate && (w.Entry.Body != "" || e.text("body") == "") {
 		w.Kind = connectors.WriteUpdateEntry
 		writes = append(writes, w)
@@ -99,6 +109,7 @@ func removals(p *Planner, rule model.CollectionRule, e *entry, c *connectors.Ent
 func removeWithdrawn(p *Planner, rule model.CollectionRule, e *entry, exposed []localCopy, newest localCopy) (started bool) {
 	c := exposed[0].entry
 	old, held := p.Hold(e.child, "")
+	// A hold under the collection's field means that a user has changed the copy.
 	_, changedHere := p.Hold(e.child, rule.Field())
 	held = held && old.Version == e.version
 	if held && old.Code == model.CodeEntryNotRemoved && !old.Refusal.Due {
@@ -120,6 +131,7 @@ func removeWithdrawn(p *Planner, rule model.CollectionRule, e *entry, exposed []
 			return updateCopy(p, rule, e, newest) // the correction is added first, and the hold opens afterward
 		}
 		reason, version = "the system's API cannot do that", e.version
+		// The system has refused the first way, so the next way is tried.
 		if held && strings.HasPrefix(old.Code, rejectedPrefix) && len(writes) > 0 {
 			writes, reason = writes[1:], refusedReason+old.Message
 		}
@@ -223,7 +235,8 @@ func collectionField(view *pact.Pact, key crdt.Key) crdt.Field {
 	return ""
 }
 
-// recoverCopyReports opens the holds for the reports that a rebuilt store received before the record's link.
+// recoverCopyReports opens the holds for the reports that arrived while a lost store was being rebuilt, before the record had its
+// link again.
 func recoverCopyReports(p *Planner, rule model.CollectionRule) {
 	if !p.IsRebuilding() {
 		return

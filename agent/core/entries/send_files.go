@@ -18,6 +18,10 @@ import (
 // A file is loose (connectors.Entry.Loose) if the connector cannot tell which comment it belongs to. It may then belong to an
 // internal comment that the agent cannot see. Only maySendLoose decides whether a loose file is sent. Before that, the file waits
 // for up to model.FileWait, which gives its uploader the time to finish a comment.
+//
+// Terms: an unlinked file or comment is not paired with a shared entry yet. An internal comment is visible only to staff. A
+// record's requester is the person who has asked for help. A trial file is a file that the agent has attached to test the sync. The
+// step's budget limits what one transaction writes to the store, and the remaining work is left to a later step.
 
 // UnreadableBytes is stored as the size of a local file that the agent has failed to download. No comment waits for such a file.
 const UnreadableBytes = -1
@@ -63,6 +67,7 @@ func commentOf(p *Planner, file *connectors.Entry) *connectors.Entry {
 	for i := range comments {
 		c := &comments[i]
 		after := c.At.Sub(file.At)
+		// A comment with a correlation key is a copy that the agent wrote, and so is not the uploader's.
 		follows := file.Comment == "" && isSamePerson(c.Author, file.Author) && c.Correlation == "" && 0 <= after && after <= model.FileWait
 		if c.Key != file.Comment && !follows {
 			continue
@@ -154,9 +159,9 @@ func loadNewFiles(p *Planner, in *plan.Intent) *newFiles {
 	return files
 }
 
-// emitFilesOf emits the new files of the local comment c. comment is the ID of its shared entry, and l is its collection. wait is
-// true if the comment cannot be emitted yet: one of its files is still being hashed, an earlier comment is waiting, or the step's
-// budget has run out.
+// emitFilesOf emits the new files of the local comment c. comment is the ID of its shared entry, and l is its collection. The
+// intent in is the record's open write, or nil. wait is true if the comment cannot be emitted yet: one of its files is still being
+// hashed, an earlier comment is waiting, or the step's budget has run out.
 func emitFilesOf(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, comment crdt.RecordID) (wait bool) {
 	if l.files == nil || l.collection != connectors.Comments {
 		return false

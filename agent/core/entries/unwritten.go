@@ -12,6 +12,7 @@ import (
 // changes nothing.
 func Unwritten(p *Planner) (keys []crdt.Key) {
 	for _, rule := range p.Sys.Binding.Collections() {
+		// Nothing is due if the system cannot add such entries, if the record does not receive them now, or if it is closed for good.
 		if !capabilitiesOf(p, rule.Collection()).Add || !mayWriteEntries(p, rule) || plan.IsClosed(p.Planner) {
 			continue
 		}
@@ -32,6 +33,8 @@ func isUnwritten(p *Planner, rule model.CollectionRule, e *entry) bool {
 	}
 	link, linked := p.Links.Of(e.child)
 	if linked {
+		// Only a copy that still exists can be outdated. SharedDigest is a hash of the shared content that the copy stands for, or ""
+		// if that is unknown.
 		return !link.Gone && !isLocalOriginal(p, &link) && link.SharedDigest != "" && link.SharedDigest != e.digest()
 	}
 	return needsCopy(p, rule, e)

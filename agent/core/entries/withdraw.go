@@ -22,6 +22,13 @@ import (
 // A withdrawal is two ops. The first op replaces the entry's content with blank content, so that no current register has the
 // text. The second op deletes the entry. The entry's author and time stay, because an agent that has lost its store recognizes a
 // copy by the line that names them.
+//
+// Terms: c is a local entry, and e is a shared entry. An entry link pairs a local entry with a shared entry. Its ObservedDigest is
+// a hash of the local entry at the last read, and its SharedDigest is a hash of the shared content that the local entry stands for.
+// The link is Gone if the local entry was deleted. To redact an entry is to remove its content with the system's own function for
+// that. An earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its successor. A
+// linked record is paused while it is restricted, out of scope, or kept here after another side's delete. The step's budget limits
+// what one transaction writes to the store, and the remaining work is left to a later step.
 
 // digestWithdrawn is the SharedDigest of an original that is no longer sent, and of a copy that was
 // overwritten with wording.Withdrawn. It equals no real digest.
@@ -71,6 +78,7 @@ func emitWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLi
 		return false
 	}
 	content = p.Desired(at)
+	// The delete names the blank content as seen, so that the blanking does not count as an edit that is concurrent with the delete.
 	seen := p.VersionOf(&content)
 	life := p.Desired(at.Sibling(crdt.FieldLifecycle))
 	deleted := crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{pact.FieldEntry: seen.Base()}}
@@ -114,6 +122,8 @@ func withdrawFormerOriginals(p *Planner, l *collectionCtx) {
 		}
 		e := &entry{child: childIDOf(p, l, c), atMillis: originals[key]}
 		link := &shadow.EntryLink{Collection: connectors.Comments, Key: key, Child: e.child, SharedDigest: digestWithdrawn, Gone: i < 0, CreatedHere: true}
+		// A missing comment counts as deleted only if the read has all comments. A present comment is withdrawn only if it must not be
+		// shared.
 		if link.Gone && !isComplete || !link.Gone && !l.excludes(c) {
 			continue
 		}
@@ -145,6 +155,7 @@ func holdWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLi
 	field, ok := p.Pact.Field(l.field)
 	if !ok || !field.MayWrite(p.Config.Site) || !mayWithdraw(p.Pact, field, p.Config.Site) {
 		if ok {
+			// The existing copies stay, but this flag keeps the other systems from making further copies.
 			p.SetUnshared(p.ChildKey(l.field, e.child, ""), true)
 		}
 		holdEntry(p, l.rule, e.child, model.CodeEntryDeleteDenied, describeEntry(link, e.atMillis)+
@@ -152,10 +163,12 @@ func holdWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLi
 		return true
 	}
 	h, held := p.Hold(e.child, l.field)
+	// l.counted is true if another withdrawal of this read has passed the brake already.
 	if !held && (why == causeRedacted || why <= causeMissing && l.counted) {
 		return false
 	}
 	brake := model.BrakeDeleteOut
+	// The loss of all entries looks like a fault or a restored backup. An entry that has such a hold keeps it while it is missing.
 	if why == causeAllMissing || why >= causeMissing && h.Code == model.BrakeRestored.Code() {
 		brake = model.BrakeRestored // only an operator can release this hold
 	}
@@ -235,6 +248,7 @@ func trackFileComments(p *Planner) map[string]withholding {
 		switch at := model.IndexOfEntry(comments, key); {
 		case at < 0:
 			link, shared := commentLinks[key]
+			// The read lacks the comment. The file is then sent only if the comment was shared, and is neither deleted nor withdrawn.
 			w.excluded = !shared || link.Gone || link.SharedDigest == digestWithdrawn
 		// If both the file and its comment are internal, the rule for files decides whether the file is sent.
 		case file.Internal && comments[at].Internal:
@@ -300,6 +314,7 @@ func withdrawPausedEntry(p *Planner, l *collectionCtx, c *connectors.Entry) {
 		}
 		link.SharedDigest = digestWithdrawn
 	}
+	// The read has the entry, so it no longer counts as missing. The link is stored only if it has changed.
 	if link.MissingMillis = 0; link == l.entryLinks[c.Key] {
 		return
 	}

@@ -21,6 +21,16 @@ import (
 //
 // Throughout, e is a shared entry, c is its local copy, and in is the intent of a write. A correction is a further comment with
 // the edited text, for a system that cannot edit the copy.
+//
+// Terms: An entry link pairs a local entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read,
+// and its SharedDigest is a hash of the shared content that the local entry stands for. A link has MissingMillis once a complete
+// read has lacked the entry, and is Gone once the entry counts as deleted. An entry may have two holds: the hold under the field ""
+// concerns the writes of its copy, and the hold under the collection's field concerns a local change. An unconfirmed write is a
+// write that the agent has given up, but that may still take effect. A write's deadline is the time until which the agent waits for
+// its effect to show. A linked record is paused while it is restricted, out of scope, or kept here after another side's delete. The
+// step's budget limits what one transaction writes to the store, and the remaining work is left to a later step.
+//
+// The Mark of an intent is the key of the entry that was newest before the write. It is not the glossary's mark.
 
 // Reconcile writes remote entries to a record's child collections, oldest first. It
 // starts at most one write. busy is true if it has started a write, or if a comment waits for its files.
@@ -37,6 +47,7 @@ func Reconcile(p *Planner) (busy bool) {
 		known := loadEntries(p, rule)
 		superseded := supersededCopies(p, rule.Collection())
 		for i := range known {
+			// This call starts the entry's write, if it needs one. A record has only one open write, so the loop then ends.
 			if reconcileEntry(p, rule, &known[i], superseded[known[i].child]) {
 				return true
 			}
@@ -65,9 +76,11 @@ func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []lo
 		copies = append(copies, copyOf(p, link))
 		c = copies[len(copies)-1].entry
 	}
+	// A copy is exposed if it still shows content that its author has deleted, hidden or edited out. Removing that comes first.
 	if exposed := exposingCopies(p, rule, e, copies); len(exposed) > 0 {
 		return removeWithdrawn(p, rule, e, exposed, localCopy{link, c})
 	}
+	// No copy is exposed, so the hold and the report to the author about an exposed copy end.
 	p.CloseHoldWithCode(e.child, model.CodeEntryNotRemoved)
 	reportCopy(p, rule, e, false)
 	if e.deleted { // nothing is left to write
@@ -89,6 +102,7 @@ func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []lo
 	if c != nil {
 		return updateCopy(p, rule, e, localCopy{link, c})
 	}
+	// The file that this system has sent for an over-long text needs no copy here. relinkFullText restores its link if that was lost.
 	if relinkFullText(p, e) || !needsCopy(p, rule, e) {
 		return false
 	}
@@ -153,6 +167,8 @@ func copyEntry(p *Planner, rule model.CollectionRule, e *entry, kind connectors.
 	if kind != connectors.WriteAddEntry {
 		return startEntryWrite(p, e, w)
 	}
+	// A new copy waits for an earlier comment that was refused, for a write that timed out and may still add this file, and for the
+	// download of its content. Each call also arranges what ends its wait.
 	if retryEarlierComments(p, rule, e) || awaitLateFile(p, e) || !ensureFileFetched(p, rule, e) {
 		return false
 	}
@@ -188,6 +204,7 @@ func startEntryWrite(p *Planner, e *entry, w connectors.Write, files ...*entry) 
 // holdUnwritableEntry holds an entry write that the system cannot perform, and reports whether the
 // write is held. A hold on an older version of the entry is evaluated again.
 func holdUnwritableEntry(p *Planner, e *entry, w *connectors.Write) bool {
+	// An existing hold on this version decides. But a denied edit does not stop the correction that takes its place.
 	if h, held := p.Hold(e.child, ""); held && h.Version == e.version && !(e.correction && isDeniedUpdate(&h)) {
 		return h.Blocks(e.version, p.IsSkipped(&h))
 	}
@@ -213,8 +230,8 @@ func isDeniedUpdate(h *model.Hold) bool {
 	return h.Code == rejectedPrefix+string(connectors.ClassDenied) && h.Quiet && h.Refusal.AlertMillis == 0
 }
 
-// linkOfWrite returns the link of the copy that the write in changes. That is the entry's current link, unless the write names a
-// superseded copy.
+// linkOfWrite returns the link of the copy that is changed by the intent in. That is the entry's current link, unless the write
+// names a superseded copy.
 func linkOfWrite(p *Planner, in *plan.Intent) (link shadow.EntryLink, linked bool) {
 	link, linked = p.Links.Of(in.Child)
 	if in.Entry.Key == "" || in.Entry.Key == link.Key {
@@ -234,9 +251,9 @@ func LastEntryKey(observed []connectors.Entry) string {
 	return observed[len(observed)-1].Key
 }
 
-// mayBeAddedBy reports whether the write in may have added the local entry c. That is true if c has the write's correlation key.
-// Otherwise c must be by the agent's account, must follow the entries that existed before the write, and must have the written
-// content. The system may have added a header or a footer to that content, or truncated it.
+// mayBeAddedBy reports whether the local entry c may have been added by the intent in. That is true if c has the write's
+// correlation key. Otherwise c must be by the agent's account, must follow the entries that existed before the write, and must have
+// the written content. The system may have added a header or a footer to that content, or truncated it.
 func mayBeAddedBy(p *Planner, in *plan.Intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == p.Correlation(p.Pact, in.Child) {
 		return true
@@ -245,8 +262,8 @@ func mayBeAddedBy(p *Planner, in *plan.Intent, c *connectors.Entry) bool {
 		(entryMatches(p, in.Collection, c, &in.Entry) || enclosesEntry(in.Collection, c, &in.Entry) || isTruncatedCopy(in.Collection, c, &in.Entry))
 }
 
-// isAfterMark reports whether the entry with the local key key comes after the entry with the local key mark in observed. If the
-// entry mark is gone, the result is true for every observed entry.
+// isAfterMark reports whether the entry with the local key key comes after the entry with the local key mark in observed. mark is
+// the Mark of an intent. If that entry is gone, the result is true for every observed entry.
 func isAfterMark(observed []connectors.Entry, mark, key string) bool {
 	return model.IndexOfEntry(observed, key) > model.IndexOfEntry(observed, mark)
 }
@@ -264,6 +281,7 @@ func ConfirmWrite(p *Planner, in *plan.Intent) (written bool) {
 	observed := p.Rec.Children[in.Collection]
 	at := model.IndexOfEntry(observed, in.Entry.Key)
 	switch {
+	// A write has taken effect if the read shows it, or if the system has reported its success (IntentDone).
 	case in.Kind == connectors.WriteDeleteEntry && (at < 0 || in.State == plan.IntentDone):
 		unlinkEntry(p, &link)
 	case in.Kind == connectors.WriteUpdateEntry && at >= 0 && (in.State == plan.IntentDone || entryMatches(p, in.Collection, &observed[at], &in.Entry)):
@@ -279,13 +297,14 @@ func ConfirmWrite(p *Planner, in *plan.Intent) (written bool) {
 
 // finishEntryWrite closes the intent of an entry write that took effect.
 func finishEntryWrite(p *Planner, in *plan.Intent) {
+	// The new entry may trigger the system's automations anew, so the count of how often they have set fields back starts again.
 	plan.ResetReverts(p.Planner)
 	markWritten(p, in)
 	p.CloseWrite(in)
 }
 
-// markWritten notifies the driver that the entry of a write has arrived. It closes the entry's hold, and drops its approval and
-// its fetched content.
+// markWritten notifies the driver that the entry of a write has arrived. It closes the entry's hold, and drops an operator's
+// approval of the write, which is now used, and a file's downloaded content.
 func markWritten(p *Planner, in *plan.Intent) {
 	p.Notify(effect.Notice{Kind: effect.NoticeEntryWritten, Record: in.Child, Parent: in.Record})
 	p.CloseHold(in.Child, "")
@@ -328,7 +347,7 @@ func findAddedEntries(p *Planner, adds []*plan.Intent, tookEffect bool) (keys []
 	return keys
 }
 
-// confirmEntryAdd looks for the entry that the write in should have added, and for the files of a comment, and links them.
+// confirmEntryAdd looks for the entry that should have been added by the intent in, and for the files of a comment, and links them.
 // written is false if the write has failed, or if the agent must wait longer for an entry to show.
 func confirmEntryAdd(p *Planner, in *plan.Intent) (written bool) {
 	key := findAddedEntries(p, []*plan.Intent{in}, in.State == plan.IntentDone)[0]
@@ -337,6 +356,7 @@ func confirmEntryAdd(p *Planner, in *plan.Intent) (written bool) {
 		files = in.Adds(connectors.Attachments)
 	}
 	fileKeys := findAddedEntries(p, files, key != "" || in.State == plan.IntentDone)
+	// If the clock was set back, the write's wait starts again.
 	plan.ClampTime(p.Planner, in)
 	wait := p.Deadline(in) - p.Now
 	if p.ReadStartMillis > 0 && p.ReadStartMillis <= p.Now {
@@ -355,7 +375,8 @@ func confirmEntryAdd(p *Planner, in *plan.Intent) (written bool) {
 	}
 	linkAddedEntry(p, in, key) // a successful write is not repeated, even if the system never returned the entry
 	for i, file := range files {
-		// A file that the system has dropped from the write stays unlinked, and is later written by itself.
+		// A file counts as written if the read has it, or if the write has succeeded and the read may not show all files. A file that
+		// the system has dropped from the write stays unlinked, and is later written by itself.
 		if fileKeys[i] != "" || in.State == plan.IntentDone && slices.Contains(p.Rec.Partial, connectors.Attachments) {
 			linkAddedEntry(p, file, fileKeys[i])
 			markWritten(p, file)
@@ -381,7 +402,7 @@ func linkAddedEntry(p *Planner, in *plan.Intent, key string) {
 	setEntryLink(p, &link)
 }
 
-// holdIfPublished alerts the operator if the write in has added an internal entry, but the system shows it as the public entry c.
+// holdIfPublished alerts the operator if the intent in was to add an internal entry, but the system shows it as the public entry c.
 // The hold closes when a user makes c internal.
 func holdIfPublished(p *Planner, in *plan.Intent, c *connectors.Entry) {
 	rule := RuleOf(p.Sys.Binding, in.Collection)
@@ -392,9 +413,9 @@ func holdIfPublished(p *Planner, in *plan.Intent, c *connectors.Entry) {
 		"make it internal, and check the system's rules and the permissions of Entente's account", false)
 }
 
-// keepsFailing reports whether the entry itself may be the reason why the write in had no clear result. The signs are that the
-// system reported an internal error, or that an earlier attempt had no effect either. An attempt that bounced, because the whole
-// system was down, does not count.
+// keepsFailing reports whether the entry itself may be the reason why its write, the intent in, had no clear result. The signs are
+// that the system reported an internal error, or that an earlier attempt had no effect either. An attempt that bounced, because the
+// whole system was down, does not count.
 func keepsFailing(p *Planner, in *plan.Intent) bool {
 	return in.Reply == plan.ReplyFailed || in.Reply != plan.ReplyBounced && slices.ContainsFunc(p.Unconfirmed(), func(earlier *plan.Intent) bool {
 		return earlier.Child == in.Child && earlier.Reply != plan.ReplyBounced
@@ -455,8 +476,8 @@ func HoldRejectedEntry(p *Planner, in *plan.Intent, fault *model.Fault) {
 // status. If the ticket were closed first, it might refuse the comment, or the comment might reopen it. After a failed write, the
 // fields go first again, so that one bad entry does not block them.
 //
-// reverting is true if a field is to be set back, which counts as a pending enum. opened is true if a write has started, or if a
-// comment waits for its files.
+// reverting is true if the agent is about to set a field back to the pact's value, which counts as a pending enum. opened is true
+// if a write has started, or if a comment waits for its files.
 func WriteEntriesFirst(p *Planner, reverting bool) (opened bool) {
 	if p.Attempts > 0 || p.LastWriteFailed || len(p.Sys.Binding.Collections()) == 0 {
 		return false

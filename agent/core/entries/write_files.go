@@ -11,8 +11,13 @@ import (
 
 // This file writes a received comment together with its files, such as a reply with a screenshot. It starts at gatherFiles.
 //
-// The comment and its files are one write if the system allows that. A file that cannot be part of that write goes first, so that
-// the comment can show it. A file that is held, or that cannot be fetched, is written by itself later.
+// A received file is fetched first, which means that its content is downloaded. The comment and its files are one write if the
+// system allows that. A file that cannot be part of that write goes first, so that the comment can show it. A file that is held, or
+// that cannot be fetched, is written by itself later.
+//
+// Terms: a value of the type entry is a shared comment or file, and its field child is its ID. An internal entry is visible only to
+// staff. An overflow is a file that the agent attaches because a text is too long for the system. An unconfirmed write is a write
+// that the agent has given up, but that may still take effect.
 
 // isCommentOf reports whether file was sent with comment. Both must come from the same site, so that no site can add a file to
 // another site's comment.
@@ -58,6 +63,7 @@ func gatherFiles(p *Planner, e *entry, w *connectors.Write) (files []*entry, wai
 	}
 	for _, file := range unwrittenFiles(p, rule, e) {
 		switch {
+		// The file can be part of the comment's write, once its content has arrived.
 		case mayInclude(p, w, files, file):
 			if ensureFileFetched(p, rule, file) {
 				files = append(files, file)
@@ -68,9 +74,12 @@ func gatherFiles(p *Planner, e *entry, w *connectors.Write) (files []*entry, wai
 		// An earlier file is still being fetched. Files keep their order, so this file is only fetched for now.
 		case wait:
 			ensureFileFetched(p, rule, file)
+		// The file must go first. This call is not only a test: it starts the write of the file alone, and returns true if it did. A
+		// record has only one open write, so the comment then waits. If the file is held or not fetched yet, the call returns false.
 		case reconcileEntry(p, rule, file, nil):
 			return nil, true
 		}
+		// The comment waits for a queued fetch, but not for a fetch that has failed model.FetchAttempts times.
 		attempts, queued := p.Transfers[model.FetchFileItem(p.Shadow.ID, file.child)]
 		wait = wait || queued && attempts < model.FetchAttempts
 	}
@@ -79,12 +88,16 @@ func gatherFiles(p *Planner, e *entry, w *connectors.Write) (files []*entry, wai
 
 // mayInclude reports whether w, the write of a comment, can take a file in addition to the files in included.
 func mayInclude(p *Planner, w *connectors.Write, included []*entry, file *entry) bool {
+	// Files is the number of files that the system accepts in the write of a comment.
 	if len(included) >= capabilitiesOf(p, connectors.Comments).Files {
 		return false
 	}
+	// An included file gets the visibility of its comment. So an internal comment needs a system with internal files, and a public
+	// comment must not take an internal file.
 	if w.Entry.Internal && !capabilitiesOf(p, connectors.Attachments).Internal || !w.Entry.Internal && file.internal() {
 		return false
 	}
+	// A held file stays out. The exception is a file whose fetch has failed and is retried, unless an operator has skipped that file.
 	if h, held := p.Hold(file.child, ""); held && (h.Code != model.CodeFileUnavailable || p.IsSkipped(&h)) {
 		return false
 	}
@@ -105,10 +118,11 @@ func bodyWithFiles(p *Planner, comment *entry, files []*entry) string {
 	return entryInputOf(RuleOf(model.ForRecord(p.BindingOf(p.System), &rec), connectors.Comments), &shown).Body
 }
 
-// addFiles adds files to the write of a comment and to its intent.
+// addFiles adds files to w, the write of a comment, and to the intent in, which is stored for that write.
 func addFiles(p *Planner, in *plan.Intent, w *connectors.Write, files []*entry) {
 	for _, file := range files {
 		input := entryInputOf(RuleOf(p.Sys.Binding, connectors.Attachments), file)
+		// FilesMark is the key of the newest file before the write. The added files are later looked for after that file.
 		in.FilesMark = LastEntryKey(p.Rec.Attachments())
 		in.Files = append(in.Files, plan.AddedFile{Child: file.child, Name: input.Name, Bytes: input.Bytes, Internal: input.Internal, ContentDigest: file.digest()})
 		input.Internal = w.Entry.Internal
@@ -116,8 +130,10 @@ func addFiles(p *Planner, in *plan.Intent, w *connectors.Write, files []*entry) 
 	}
 }
 
-// SeparateFiles has the comment and the files of the failed write in written one by one, so that one file cannot block the rest.
-// It marks each file with a quiet hold, which keeps the file out of the comment's write but does not block it.
+// SeparateFiles follows a failed write of a comment with files, which the intent in describes. The next attempts write the comment
+// and each file separately, so that one bad file cannot block the rest. To that end, each file gets a quiet hold, which makes
+// mayInclude leave the file out of the comment's write. The hold does not stop a write of the file alone. Each file is also fetched
+// again.
 func SeparateFiles(p *Planner, in *plan.Intent) {
 	for _, file := range in.Files {
 		delete(p.Fetched, file.Child)
@@ -130,7 +146,8 @@ func SeparateFiles(p *Planner, in *plan.Intent) {
 }
 
 // awaitLateFile reports whether e is a file that was part of a comment's write, and that write has timed out but may still take
-// effect. In that case it queues the record for the write's deadline.
+// effect. In that case it queues the record for the write's deadline, the time until which the agent waits for its effect. Writing
+// the file sooner could attach it twice.
 func awaitLateFile(p *Planner, e *entry) (wait bool) {
 	for _, late := range p.Unconfirmed() {
 		if deadline := p.Deadline(late); late.Child != e.child && late.WritesEntry(e.child) && deadline > p.Now {

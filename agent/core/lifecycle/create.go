@@ -16,6 +16,12 @@ import (
 // This file creates the local copy of a shared record, such as the Jira issue for a partner's new ticket. It starts at
 // [SyncRemoteRecord]. Most of it makes sure that a record is not created twice: the system may have a copy already, or an earlier
 // create may have taken effect although its answer was lost. A create with such an unknown outcome is ambiguous.
+//
+// Terms: the lifecycle register, called life, says whether the shared record is live or deleted. It is sent last, so a record that
+// has it is complete. A listing is a poll's list of the records that have changed. A lookup searches the system for a create's
+// correlation key, and a keyless system has no such keys. A write's deadline is the time until which the agent waits for its effect
+// to show. A create with MayExist was never sent: it stands for a create that a restored store may have forgotten. The agent
+// retries a refused create by itself, and Refusal.Due is true when that retry is due.
 
 // CreateInput is what the rules for a create read: a shared record that has no local record in the system.
 type CreateInput struct {
@@ -30,8 +36,10 @@ type CreateInput struct {
 // the record is linked already. If a create is open, it tries to find out the outcome of that create. absent is a create that was
 // just proven not to have happened, or nil.
 func SyncRemoteRecord(p *CreateInput, absent *plan.Intent) {
+	// If this shared record is being merged with another, and that has had to wait, the merge continues first.
 	p.Do(plan.FinishMerge)
 	switch r := p.Record(p.ID); {
+	// The record is linked already, or the call has postponed the create because the agent has only just started.
 	case r.Shadow != nil, deferCreateAfterRestart(p):
 	case r.Write != nil:
 		resolveAmbiguousCreate(p, r.Write)
@@ -57,6 +65,7 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 		return
 	}
 	life := p.Life(p.ID)
+	// The record is not complete yet, or the pact forbids the op that has set its lifecycle.
 	if life.IsZero() || p.Pact.CheckFeedOp(&life.Op) != "" {
 		return
 	}
@@ -70,13 +79,17 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 		cancelCreate(p)
 		return
 	}
+	// The system may have the record already: it was linked before, in this sync or in a removed sync, or a local record has its
+	// natural key. Here and below, a check that returns true has opened the hold or queued the work that is needed.
 	if checkEarlierLink(p.Planner, p.ID, &life) || awaitAdoption(p) || awaitKeyMatch(p, life.Op.ID()) {
 		return
 	}
+	// No local record has the natural key, so a hold about such a record is obsolete. A LinkOnly system never gets new records.
 	if p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope); p.Sys.LinkOnly {
 		return
 	}
-	// The record's origin has stopped sharing it. The record is queued again when the origin lifts that mark.
+	// The system that the record came from has stopped sharing it. The variable mark is the op that says so, and not a database's
+	// mark. The record is queued again when that system shares it again.
 	if mark := p.SharingEnd(life.Op.Key, p.System); mark != nil {
 		p.Journal(p.ID, journal.Line{
 			Kind: journal.LeftScope, Code: "record.out_of_scope",
@@ -91,6 +104,7 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 	if holdIfDeletedBetween(p, life.Op.ID()) || holdIfCopyMayExist(p, life.Op.ID()) || mergeWithSameRecord(p, life.Op.ID()) {
 		return
 	}
+	// A record that is older than the sync waits for the operator's choice between copying such records and linking them.
 	if awaitDecision(p, &life) {
 		return
 	}
@@ -124,6 +138,7 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 		p.CloseHold(p.ID, "")
 	}
 
+	// The record was just proven to be absent, so it needs no further lookup.
 	if absent != nil {
 		startCreate(p, in)
 		return
@@ -136,6 +151,7 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 func cancelCreate(p *CreateInput) {
 	closeWaitingHolds(p)
 	p.Do(plan.ReleaseKey)
+	// This closes the hold of a record that is older than the sync, and that has found no local record to be linked with.
 	p.Do(plan.SettleExisting)
 	p.CloseHoldWithCode(p.ID, model.BrakeCreateIn.Code())
 }
@@ -185,6 +201,7 @@ func hasOpenKeylessCreate(p *CreateInput) bool {
 	return slices.ContainsFunc(p.Shared.Creates, func(in *plan.Intent) bool {
 		visible := plan.VisibleBy(p.Config, p.System, in)
 		overdue := in.Ambiguous() && visible <= p.State.ListedMillis && visible < p.Deadline(in)
+		// A create counts if it is for another record, its result has no key yet, and it was really sent.
 		return in.Record != p.ID && in.Key == "" && !in.MayExist && !overdue
 	})
 }
@@ -199,6 +216,7 @@ func startCreate(p *CreateInput, in *plan.Intent) {
 		maps.Insert(writes, field.Writes.All())
 	}
 	w := connectors.Write{Kind: connectors.WriteCreate, Fields: writes}
+	// The elements of a set were planned as separate registers, and are now combined into the set's local field.
 	plan.CollapseSets(p.Context, &w)
 	if p.Sys.Capabilities.Correlation {
 		w.Correlation = p.Correlation(p.Pact, in.Record)
@@ -218,9 +236,9 @@ func planCreate(p *CreateInput) *plan.Intent {
 	return &plan.Intent{Kind: connectors.WriteCreate, Record: p.ID, Fields: planned}
 }
 
-// resolveAmbiguousCreate tries to find out whether the open create in has made a record. It searches for the correlation key or,
-// in a system without such keys, waits for a listing. The create is retried only if the record is still absent after
-// [plan.AmbiguityDeadline].
+// resolveAmbiguousCreate tries to find out whether an open create, the intent in, has made a record. It searches for the
+// correlation key or, in a system without such keys, waits for a listing. The create is retried only if the record is still absent
+// after [plan.AmbiguityDeadline].
 func resolveAmbiguousCreate(p *CreateInput, in *plan.Intent) {
 	if in.AwaitsDriver() {
 		return // wait for the result
@@ -243,8 +261,8 @@ func resolveAmbiguousCreate(p *CreateInput, in *plan.Intent) {
 	RetryCreate(p, in)
 }
 
-// RevisitCreate queues a record that cannot be created before atMillis, for the given reason. A recently shared record stays
-// ahead of the backlog.
+// RevisitCreate queues a record that cannot be created before atMillis, for the given reason. A recently shared record stays ahead
+// of the backlog, the queued bulk work such as a backfill.
 func RevisitCreate(p *plan.Planner, atMillis int64, reason string) {
 	p.Do(plan.Wait{Place: plan.SharedPlace(p.System, p.ID), AtMillis: atMillis, Fresh: p.IsFresh(p.Life(p.ID).Op.Stamp), Reason: reason})
 }
@@ -276,6 +294,7 @@ func PreviewCreate(p *CreateInput) (needed, started bool) {
 	if needsNoCopy || checkEarlierLink(p.Planner, p.ID, &life) || r.Write != nil {
 		return false, false
 	}
+	// The record had a copy in a sync that was removed. That copy waits to be linked again, or only its old link is known.
 	hadCopy := len(p.Shared.Adoptable) > 0 || p.Shared.Former != shadow.FormerNone && !p.Shared.HasKey
 	if p.SharingEnd(life.Op.Key, p.System) != nil || hadCopy {
 		return false, false

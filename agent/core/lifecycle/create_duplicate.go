@@ -13,6 +13,9 @@ import (
 // This file handles duplicates. A create times out, the agent creates the ticket again, and then the first create takes effect
 // after all. The system now has two copies. The unlinked copy is the duplicate. It is never shared, and the agent deletes it
 // unless that could destroy a user's work.
+//
+// Throughout, p.Rec is the local record that was read, and p.LocalID() is the ID under which it has its holds and its delete. Self
+// is true for an actor that is the agent's account.
 
 // HandleKnownDuplicate handles an unlinked record that an earlier read has marked as the duplicate d. It reports whether the
 // record still is that duplicate. The result is false if d is nil, or if a newer record has reused the duplicate's key.
@@ -45,6 +48,7 @@ func removeDuplicate(p *plan.FieldPlanner, d *plan.Duplicate) {
 		reason = "Entente cannot delete records"
 	case d.Deleted:
 		reason = "it is still there after Entente deleted it"
+	// The shared record has no linked copy, its copy is deleted, or this record may be that very copy after a move to another key.
 	case sh == nil || sh.State().IsDetached() || sh.Created == d.CreatedMillis && mayHaveMoved(p.Rec):
 		reason = "it may be the only copy here"
 	case editedByUser(p, d.Create):
@@ -76,14 +80,16 @@ func editedByUser(p *plan.FieldPlanner, create *plan.Intent) bool {
 	if slices.ContainsFunc(p.Rec.History, func(c connectors.Change) bool { return user(c.Actor) }) {
 		return true
 	}
+	// The system's history covers all fields, and shows no user.
 	if c := &p.Sys.Capabilities; c.History && c.HistoryFields == nil {
 		return false
 	}
 	return p.Rec.Updated.After(p.Rec.Created) && (mismatches(p, create) > 0 || len(p.Rec.History) == 0)
 }
 
-// HoldPossibleDuplicate keeps a new record of the agent's account from being shared if one of the agent's creates may have made
-// it. It reports whether the record is held. id is the record's ID for holds.
+// HoldPossibleDuplicate keeps a new record of the agent's account from being shared if one of the agent's creates may have made it.
+// It reports whether the record is held. id is the record's ID for holds. The argument own lists the creates that may have made the
+// record: the open creates, and the late creates, which were given up but may still take effect until they expire.
 func HoldPossibleDuplicate(p *plan.Planner, id crdt.RecordID, own plan.OwnCreates) (held bool) {
 	if !p.Rec.CreatedBy.Self {
 		return false
@@ -92,6 +98,7 @@ func HoldPossibleDuplicate(p *plan.Planner, id crdt.RecordID, own plan.OwnCreate
 	if !p.Sys.Capabilities.Correlation {
 		suspect = suspect || slices.ContainsFunc(own.Open, (*plan.Intent).Ambiguous)
 	} else if named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation); ok {
+		// The correlation key names a shared record. If that is linked to another local record, this record is a second copy.
 		sh := p.Record(named).Shadow
 		suspect = sh != nil && sh.Created != model.Millis(p.Rec.Created) // with the same time, it is the linked record after a move
 	}

@@ -15,8 +15,13 @@ import (
 // In a system without correlation keys, the result of a create is recognized by the agent's account and by its values. But that
 // account also creates the records of other pacts, and a partner chooses the values. So the agent needs more evidence before it
 // links a record that the gate (plan.Admit) would not let it share anyway. Throughout, p.Rec is the local record that was read.
+//
+// Terms: the gate decides whether a local record may be shared, for example by the binding's condition. A create with MayExist was
+// never sent: it stands for a create that a restored store may have forgotten. A linked record is exempt if it syncs without
+// meeting the condition, because the agent has created it or an operator has linked it. To upsert is to update an existing record
+// in place of a create.
 
-// These margins allow for an error in the estimate of a system's clock, and for coarse times.
+// These margins allow for an error in the estimate of a system's clock, and for systems that report only whole seconds.
 const (
 	// If a record seems older than a create by more than usualClockError, an operator decides whether the create made it.
 	usualClockError = plan.MinClockCorrection + time.Second
@@ -56,6 +61,7 @@ func needsEvidence(p *plan.Planner) bool {
 
 // isAdmittedByItself reports whether the gate would let the agent share p.Rec even if no create had made it.
 func isAdmittedByItself(p *plan.Planner) bool {
+	// A Manual system shares a record only on request, and nobody has asked for this record.
 	return plan.Admit(p.Context, plan.Claim{Unselected: p.Sys.Manual}).Verdict == plan.Admitted
 }
 
@@ -76,12 +82,15 @@ func RevokeIfUpserted(p *plan.Planner, owner plan.Ownership) bool {
 		return false
 	}
 	in := p.OpenWrite()
+	// Only a record is suspect that the system has returned for the open create, and that is clearly older than that create.
 	if in == nil || in.Kind != connectors.WriteCreate || in.Receipt.Key == "" || !predates(p, in, maxClockError) {
 		return false
 	}
+	// The correlation key and the creator prove that one of the agent's creates for this shared record has made the record.
 	if named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation); ok && named == in.Record && p.Rec.CreatedBy.Self {
 		return false
 	}
+	// The record may be shared anyway, and no operator has unlinked it.
 	if !owner.Excluded && isAdmittedByItself(p) {
 		return false
 	}

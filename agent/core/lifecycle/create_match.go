@@ -12,6 +12,10 @@ import (
 //
 // An open create is still waiting for its outcome. A late or unconfirmed create has timed out and was given up, but may still
 // take effect.
+//
+// Terms: the intent in is a create. A create with MayExist was never sent: it stands for a create that a restored store may have
+// forgotten. A record's initial values are the values that it was created with, as far as its history shows them. The argument
+// owner has the signs that the record belongs to another sync, or that an operator has unlinked it.
 
 // FindOwnCreate returns the open create that made an unlinked record, or nil. done is true if the record needs nothing else in
 // this step: it is a duplicate, is held, or is read again once the result of a create has arrived.
@@ -37,6 +41,7 @@ func FindOwnCreate(p *plan.FieldPlanner, creates plan.OwnCreates, owner plan.Own
 func matchOpenCreate(p *plan.FieldPlanner, open []*plan.Intent, owner plan.Ownership) (own *plan.Intent, waits bool) {
 	var candidates []*plan.Intent
 	for _, in := range open {
+		// The result of this create is known already.
 		if in.Key != "" {
 			continue
 		}
@@ -54,6 +59,7 @@ func matchOpenCreate(p *plan.FieldPlanner, open []*plan.Intent, owner plan.Owner
 		candidates = append(candidates, in)
 	}
 	own = closestCreate(p, candidates)
+	// Several creates are possible, and none fits exactly.
 	if len(candidates) > 1 && mismatches(p, own) > 0 {
 		return nil, false // HoldPossibleDuplicate handles the record
 	}
@@ -68,6 +74,7 @@ func matchOpenCreate(p *plan.FieldPlanner, open []*plan.Intent, owner plan.Owner
 func matchLateCreate(p *plan.FieldPlanner, open *plan.Intent, unconfirmed []*plan.Intent, owner plan.Ownership) (own *plan.Intent, done bool) {
 	late := closestCreate(p, unconfirmed)
 	switch {
+	// The open create wins if both creates are for the same shared record, or if its values fit at least as well.
 	case late == nil, open != nil && (open.Record == late.Record || mismatches(p, open) <= mismatches(p, late)):
 		return open, false
 	case !p.Sys.Capabilities.Correlation && mismatches(p, late) > 0:
@@ -83,6 +90,7 @@ func matchLateCreate(p *plan.FieldPlanner, open *plan.Intent, unconfirmed []*pla
 	case sh == nil && retry != nil && retry.AwaitsDriver():
 		p.WaitBriefly("the result of a create is outstanding")
 		return nil, true
+	// The shared record has no copy yet, so this record can serve as the result of the retry.
 	case sh == nil && retry != nil:
 		return retry, false
 	case sh != nil && sh.Created == model.Millis(p.Rec.Created) && len(p.Pact.Key) > 0:
@@ -90,6 +98,7 @@ func matchLateCreate(p *plan.FieldPlanner, open *plan.Intent, unconfirmed []*pla
 	}
 	p.DropUnconfirmed(late)
 	if sh == nil && link.IsZero() { // no retry has succeeded
+		// The late create becomes the open write again, so that the record can be linked as its result.
 		p.Do(plan.AddWrite{Intent: late})
 		return late, false
 	}
@@ -127,8 +136,8 @@ func mismatches(p *plan.FieldPlanner, create *plan.Intent) (n int) {
 	return n
 }
 
-// matchesCreate reports whether the record's initial values equal the values of the create in, after trimming texts. It is for
-// systems without correlation keys.
+// matchesCreate reports whether the record's initial values equal the values that the intent in has written, after trimming texts.
+// It is for systems without correlation keys.
 func matchesCreate(p *plan.Planner, in *plan.Intent) bool {
 	for f, w := range in.Fields.All() {
 		if f.IsPart() {
@@ -147,10 +156,12 @@ func matchesCreate(p *plan.Planner, in *plan.Intent) bool {
 	return true
 }
 
-// SwapLateCreate handles a record that was linked to the open create in, although an earlier attempt with other values made it.
-// The two attempts exchange their fields, so that in describes the values that the record really started with.
+// SwapLateCreate handles a record that was linked to an open create, the intent in, although an earlier attempt with other values
+// made it. The two attempts exchange their fields, so that the open create describes the values that the record really started
+// with.
 func SwapLateCreate(p *plan.FieldPlanner, in *plan.Intent) {
 	late := closestCreate(p, append([]*plan.Intent{in}, p.Unconfirmed()...))
+	// The open create fits best, or the system has named the record as its result.
 	if late == in || in.Receipt.Key != "" {
 		return
 	}

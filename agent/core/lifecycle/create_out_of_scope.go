@@ -18,6 +18,10 @@ import (
 //
 // A sibling is a system that syncs the same local records as another record type of the pact, as when one table has both leads
 // and contacts. An unsubscribe is the value of a consent field that says that the person has opted out.
+//
+// The gate (plan.Admit) decides whether a local record may be shared. A claim is the agent's own evidence for the gate, such as
+// that the record is linked or was selected. A null link is a link register that a system has cleared, because the record has left
+// its scope.
 
 // The endings of the message of a key.out_of_scope hold whose shared record is unsubscribed.
 const (
@@ -46,8 +50,10 @@ func HoldOutOfScope(p *plan.FieldPlanner, id crdt.RecordID, a plan.Admission, si
 	h.Version = life.Op.ID()
 	unsubscribe, writes := planUnsubscribe(p, id)
 	isHeld := old.Code == h.Code
+	// isDone is true if the hold shows that this very unsubscribe was written to this local record before.
 	isDone := isHeld && old.Key == h.Key && old.Version == unsubscribe.Op.ID()
 	mustWrite := sibling != "" && len(writes) > 0 && !isDone
+	// A retired record gets no hold, unless it has a hold already and its unsubscribe must still be written.
 	if isRetired(p.Planner, id, sibling) && (!isHeld || !mustWrite) {
 		p.CloseHoldWithCode(id, h.Code)
 		return
@@ -110,6 +116,8 @@ func isRetired(p *plan.Planner, id crdt.RecordID, sibling string) bool {
 	for _, f := range all {
 		r := registers.Delivered(f)
 		null := model.IsNullLink(p.Keys(), &r)
+		// left becomes true if some system has a null link. linked becomes true for any other link register, except for this system's
+		// register while that is unwritten.
 		left, linked = left || null, linked || !null && (!r.IsZero() || f != crdt.LinkField(p.Config.Site, p.System))
 	}
 	if abandoned := left && !linked; abandoned || sibling == "" {
@@ -135,6 +143,7 @@ func planUnsubscribe(p *plan.FieldPlanner, id crdt.RecordID) (newest crdt.Regist
 	b, writes := p.Sys.Binding, map[string]value.Value{}
 	for _, f := range b.Fields() {
 		r := p.Desired(p.KeyOf(id, f))
+		// Prevails is true if the register has an unsubscribe.
 		if !b.Receives(f) || !plan.Prevails(p, &r) {
 			continue
 		}

@@ -13,6 +13,7 @@ const CodeDeclined = "record.declined"
 // this system now. For example, a binding may accept only urgent tickets, or may place a ticket in one of several projects, which
 // are called peers. A declined record is queued again whenever its values change. life is the record's lifecycle register.
 func deferOrDecline(p *CreateInput, life *crdt.Register) bool {
+	// Intake has those conditions. Without it, every shared record is created.
 	if p.Sys.Intake == nil {
 		return false
 	}
@@ -35,6 +36,7 @@ func deferOrDecline(p *CreateInput, life *crdt.Register) bool {
 		p.WaitLonger("another project is creating the record")
 		return true
 	}
+	// A record is left out if the binding declines it, or places it in a peer.
 	if !placement.IsLeftOut() {
 		return false
 	}

@@ -23,6 +23,11 @@ import (
 // field that is refused again gets a hold that alerts. Systems often name no field or the wrong field in their error, so the
 // agent also leaves out whole kinds of fields, such as all people. It first leaves out one kind at a time, because some fields
 // can be set only by the create. This series of attempts is called a search, and agentv1.CreateSearch stores its progress.
+//
+// Terms: a stage here is one step of that search, and not one of the agent's five stages. A deferred field is a field that the
+// create leaves out. Its quiet hold with CodeDeferred is what keeps it out. A create with MayExist was only looked up, and not
+// sent. An attempt has bounced if the whole system was down. The agent retries a refused create by itself, and Refusal.Due is true
+// when that retry is due.
 
 // fieldKinds is a set of kinds of fields.
 type fieldKinds uint8
@@ -74,6 +79,7 @@ func nextOmission(search *agentv1.CreateSearch, suspects []suspect, stages []fie
 	}
 	for first := int(search.Stage); int(search.Stage) < len(stages); search.Stage++ {
 		stage := stages[search.Stage] & present
+		// This record lacks some kinds of fields, so the stage may leave out the same fields as an earlier stage.
 		if int(search.Stage) > first && slices.ContainsFunc(stages[:search.Stage], func(k fieldKinds) bool { return k&present == stage }) {
 			continue
 		}
@@ -83,6 +89,7 @@ func nextOmission(search *agentv1.CreateSearch, suspects []suspect, stages []fie
 				omit = append(omit, s.name)
 			}
 		}
+		// The attempt must keep at least one field, and must differ from the attempt that was just refused.
 		if len(omit) < len(suspects) && !slices.Equal(omit, omitted) {
 			return omit, true
 		}
@@ -100,6 +107,7 @@ func suspectOf(p *plan.Planner, f crdt.Field, blamed string) suspect {
 	s.named = blamed != "" && slices.Contains(p.Locals(field.Name), blamed)
 	// Many systems create records only in some statuses, so even a required enum may follow later.
 	mayFollow := !field.Required || field.Type == pact.TypeEnum
+	// The natural key, a counter, a consent and a value that must be stored exactly are never left out.
 	s.optional = mayFollow && !slices.Contains(p.Pact.Key, field.Name) &&
 		field.Type != pact.TypeCounter && field.Type != pact.TypeConsent && !field.Exact
 	switch field.Type {
@@ -126,6 +134,8 @@ func HandleRefusedCreate(p *plan.Planner, in *plan.Intent, fault model.Fault, re
 	if !strings.Contains(fault.Message, fault.Field) {
 		fault.Message = fault.Field + ": " + fault.Message
 	}
+	// Another record has a unique value of this record, other than its key. If that record is a row that waits to be deleted, the
+	// claim makes it give up the value.
 	if fault.Taken && !fault.KeyTaken {
 		p.Do(plan.ClaimUniqueValues{Intent: in})
 	}
@@ -150,11 +160,13 @@ func HandleRefusedCreate(p *plan.Planner, in *plan.Intent, fault model.Fault, re
 	case cyclic:
 		deferFields(p, in, missing, fault.Message)
 		enqueueFirst(p)
+	// The create left out a reference whose target has been linked since, so the next attempt can include it.
 	case refs.Arrived != "":
 		p.CloseHold(p.ID, refs.Arrived)
 		enqueueFirst(p)
-	// If a reference is at fault, no fields are left out. A subtask without a parent, for example, would be created as a task if
-	// the create left out its type.
+	// In all other cases, retryWithFewerFields schedules the next attempt, and the record is held if nothing is left to try. But if a
+	// reference is at fault, that call is not reached, and no fields are left out. A subtask without a parent, for example, would be
+	// created as a task if the create left out its type.
 	case refs.TargetMissing, fault.ForeignKey, !retryWithFewerFields(p, in, &fault):
 		holdRefused(p, in, &fault)
 	}
@@ -202,8 +214,8 @@ func retryWithFewerFields(p *plan.Planner, in *plan.Intent, fault *model.Fault) 
 	return true
 }
 
-// deferFields makes the next attempt of the create in leave out exactly the fields in omit. It marks each such field with a quiet
-// hold.
+// deferFields makes the next attempt of a create, the intent in, leave out exactly the fields in omit. It marks each such field
+// with a quiet hold.
 func deferFields(p *plan.Planner, in *plan.Intent, omit []string, reason string) {
 	for _, h := range p.Record(in.Record).Holds.Open {
 		if h.Code != model.CodeDeferred || slices.Contains(omit, string(h.Field)) {
@@ -239,9 +251,9 @@ const maxFailedCreates = 3
 
 const failedMessage = "the system failed to create the record, with a server error or no response; it is retried"
 
-// holdIfKeepsFailing treats a create as refused if several attempts had no clear answer and turned out to have no effect. in is
-// the last attempt. Each such attempt takes until its deadline, so the search for the faulty fields runs only once, and the
-// record is held meanwhile.
+// holdIfKeepsFailing treats a create as refused if several attempts had no clear answer and turned out to have no effect. The
+// intent in is the last attempt. After each such attempt, the agent must wait until a deadline to see whether it takes effect, so
+// the search for the faulty fields runs only once, and the record is held meanwhile.
 func holdIfKeepsFailing(p *CreateInput, in *plan.Intent) {
 	if !in.Ambiguous() || in.Reply == plan.ReplyBounced {
 		return
@@ -264,6 +276,7 @@ func holdIfKeepsFailing(p *CreateInput, in *plan.Intent) {
 		endSearch(p.Planner, in)
 		return
 	}
+	// Release retries the held create now.
 	h, _ := p.Hold(in.Record, "")
 	p.Release(h)
 }
@@ -276,7 +289,7 @@ func holdCreate(p *plan.Planner, in *plan.Intent, code string, fault *model.Faul
 	p.Enqueue(plan.WorkItem(in)) // to alert the records that wait for this record
 }
 
-// enqueueFirst queues the create ahead of the backlog.
+// enqueueFirst queues the create ahead of the backlog, which is the queued bulk work such as a backfill.
 func enqueueFirst(p *plan.Planner) {
 	p.Do(plan.Wait{Place: plan.SharedPlace(p.System, p.ID), AtMillis: p.Now, Fresh: true})
 }

@@ -10,21 +10,30 @@ import (
 // This file avoids a second copy of a record after a restart of the agent. The store may have been restored from a backup, and
 // may have forgotten a create that an earlier run has sent. The agent therefore looks for a copy before it creates a record that
 // was shared before the start.
+//
+// Terms: the lifecycle register, called life, says that the record is live, and its stamp and origin say when it was shared. A
+// lookup searches the system for a create's correlation key. MaxStaleness is how long the system's search may lag behind a write.
+// p.Feed.RestartMillis is when this run of the agent started, or 0 in its first run, and p.Feed.FirstHead is the feed's head at
+// that start. Adding p.Self.AheadMillis converts a stamp to the agent's clock.
 
-// createOrLookUp starts the create in. If the store may have lost the intent of an earlier create, it looks for the copy first.
-// life is the record's lifecycle register.
+// createOrLookUp starts a create, the intent in. If the store may have lost the intent of an earlier create, it looks for the copy
+// first. life is the record's lifecycle register.
 func createOrLookUp(p *CreateInput, in *plan.Intent, life *crdt.Register) {
+	// restored is true if the store is known to be restored or rebuilt, and the record was shared before the agent found that out.
 	restored := plan.MayPredateRestore(&p.Feed, life)
 	if !restored && !predatesStart(p, life) {
 		startCreate(p, in)
 		return
 	}
+	// The intent is stored but not sent. It stands for the create that may have been forgotten. If it is in doubt, the agent also
+	// waits for that create to show before it sends a new create.
 	in.MayExist = true
 	p.Do(plan.AddWrite{Intent: in, InDoubt: restored && !isSharedSinceStart(p, life)})
 	if p.Sys.Capabilities.Correlation {
 		p.Do(plan.LookUp{Intent: in})
 		return
 	}
+	// Without correlation keys there is no lookup, so the agent waits for the system's list of changes, as after a timeout.
 	in.State, in.SinceMillis = plan.IntentInDoubt, p.Now
 	resolveAmbiguousCreate(p, in)
 }

@@ -21,6 +21,12 @@ import (
 //
 // The argument life is the record's lifecycle register, or the version of that register, which a hold refers to. A rival is
 // another shared record with the same natural key.
+//
+// Terms: An earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its successor.
+// p.Shared.Former is the state of this record's former link. The first listing is the first pass over the system's existing
+// records, and p.Shared.Scanned is true once they are read. The gate decides whether a local record may be shared. A detached
+// record is a linked record that is deleted here, and a paused record is linked but not synced, for example because it is out of
+// scope.
 
 // OtherAgent returns a message for the operator if the record id must not be linked, because another agent of this site uses the
 // same system name. Both agents would write the same link registers, which are named after the system. Otherwise it returns "".
@@ -47,6 +53,8 @@ func awaitAdoption(p *CreateInput) bool {
 		for _, local := range s.Adoptable {
 			p.Enqueue(model.KeyItem(local.Key)) // the read links the local record, if the gate admits it
 		}
+	// The record had no link, or the first listing has not shown its former copy. Only an operator's unlinking then prevents the
+	// create.
 	case s.Former == shadow.FormerNone, s.Scanned:
 		return s.Former == shadow.FormerUnlinked
 	default:
@@ -96,6 +104,7 @@ func awaitKeyMatch(p *CreateInput, life crdt.OpID) bool {
 		return false
 	case !s.Scanned:
 		awaitFirstListing(p)
+	// This call may also end a rival's link.
 	case p.Pact.PrimaryKey && awaitRivalRows(p):
 		p.WaitLonger("another record has its primary key")
 	case len(s.Unlinked) > 0:
@@ -145,6 +154,8 @@ func awaitRivalRows(p *CreateInput) bool {
 			p.Do(plan.Unlink{Record: id})
 			continue
 		}
+		// The rival's link is ended unless its row is about to go away: its shared record is deleted, and neither a pause nor a hold
+		// keeps the row.
 		kept := rival.Shadow.State().IsPaused() || p.HoldCode(id) == model.CodeDeletedElsewhere
 		if rival.Write == nil && (!plan.IsValidDelete(new(p.Life(id))) || kept) {
 			p.Do(plan.MarkUnshared{Record: id})
@@ -197,6 +208,10 @@ func mergeWithSameRecord(p *CreateInput, life crdt.OpID) bool {
 // linked to the only local record that matches it, and is created if no local record matches. It is held if several local records
 // match, or if it lacks the number by which it would be matched.
 func awaitDecision(p *CreateInput, life *crdt.Register) bool {
+	// The phase says what happens to the records that are older than the sync. They are copied in PhaseFirst, where this system goes
+	// first, and in PhaseCopy. They are linked in PhaseMatching and PhaseLinked. In any other phase, the decision is open or the
+	// local records are still being read. If this system has no older records (NoneHere), there is nothing to link, and no decision
+	// is needed.
 	s, phase, it := p.Shared, model.Phase(p.State.GetExisting().GetPhase()), model.RecordItem(p.ID)
 	isCopied := phase == model.PhaseFirst || phase == model.PhaseCopy || phase.IsUndecided() && s.NoneHere
 	if !s.Existed || isCopied {
@@ -206,7 +221,7 @@ func awaitDecision(p *CreateInput, life *crdt.Register) bool {
 		p.Do(plan.AwaitDecision{Kind: model.ExistingIncoming, Item: it})
 		return true
 	}
-	// Until this record is settled, none of the existing local records is shared.
+	// Until this record is linked or no longer needs a link, none of the existing local records is shared.
 	if !s.Comparable || len(s.Matches) > 1 {
 		message := "not linked: " + string(life.Op.Author.Site) + " does not publish this record's primary key or number; it must choose to share its numbers"
 		if s.Comparable {
@@ -217,6 +232,7 @@ func awaitDecision(p *CreateInput, life *crdt.Register) bool {
 		p.OpenHold(model.Hold{Record: p.ID, Code: model.CodeExistingUnmatched, Version: life.Op.ID(), Message: message})
 		return true
 	}
+	// The record has at most one match, so any hold from the case above closes. Without a match, the record is created.
 	if p.Do(plan.SettleExisting); len(s.Matches) == 0 {
 		return false
 	}
@@ -242,6 +258,7 @@ func awaitReference(p *CreateInput, life crdt.OpID) bool {
 	case d == nil:
 		p.CloseHoldWithCode(p.ID, h.Code)
 		return false
+	// The reference names a target that is missing here. Without a Reason, the reference is required but has no value.
 	case d.Reason != "":
 		h.Message = "not created yet: field " + string(d.Field) + " refers to "
 		p.AwaitDependency(h, d)

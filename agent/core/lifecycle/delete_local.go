@@ -15,6 +15,12 @@ import (
 
 // This file handles a linked record that was deleted in its own system, and a deleted record that comes back, for example from a
 // recycle bin. It starts at [CaptureDelete]. A record is detached once its shadow says that the local record is deleted.
+//
+// Terms: life is the record's lifecycle register, which says whether the shared record is live or deleted. A linked record is
+// paused while it is restricted, out of scope, or kept here after another side's delete. A listing is a poll's list of the records
+// that have changed. A suspended write is an open write that is put aside, to be confirmed when the record syncs again. An
+// unconfirmed write is a write that the agent has given up, but that may still take effect. A stale read returns an outdated state,
+// for example from a replica, and has nothing to do with a stale store.
 
 // CaptureDelete handles a record that the system reports as deleted. It emits the delete if the pact and the binding permit that.
 // Otherwise it has the row created again if the binding asks for that, or else opens a hold. The deletion of a paused record, or
@@ -30,11 +36,14 @@ func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 	}
 	p.EditShadow().Updated, p.EditShadow().Revision = model.Millis(p.Rec.Updated), p.Rec.Revision
 	life := p.Life(p.ID)
+	// An unlinked record has the same natural key, so the record has moved or was entered again. The read of that record takes over
+	// the link.
 	if d.Replacement != "" {
 		detach(p, model.CodeMaybeMoved)
 		p.Enqueue(model.KeyItem(d.Replacement))
 		return
 	}
+	// The shared record is deleted already, so there is nothing to send or to approve.
 	if plan.IsDeleted(&life) {
 		detach(p, model.BrakeDeleteOut.Code(), model.CodeMaybeMoved, model.CodeDeletedElsewhere, model.CodeReferenced)
 		p.DropApproval(p.Shadow.ID, "")
@@ -43,6 +52,7 @@ func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 	if holdDelete(p, &life, d) {
 		return
 	}
+	// The deletion may not be sent, and the binding asks to undo such deletions.
 	if !d.Sends && p.Sys.RestoresDeletes && p.Sys.Creates() {
 		p.Do(plan.RewriteReferrers) // a database without foreign keys still has the rows that refer to this one
 		recreateRow(p.Planner)
@@ -83,6 +93,7 @@ func holdDelete(p *plan.FieldPlanner, life *crdt.Register, d plan.LocalDeletion)
 		return false
 	}
 	h := p.OutgoingHold("", "more records were deleted here within an hour than the limit allows")
+	// A table without an hourly limit is stopped only if the deletion looks like an accident, so the hold needs other words.
 	if p.Sys.Capabilities.Table && p.Sys.Brakes[model.BrakeDeleteOut] <= 0 {
 		h.Message = "the table has lost most of its rows at once, or may have lost this row by accident"
 	}
@@ -90,7 +101,8 @@ func holdDelete(p *plan.FieldPlanner, life *crdt.Register, d plan.LocalDeletion)
 	return p.ApplyBrake(model.BrakeDeleteOut, h)
 }
 
-// emitDelete emits a record's delete, with the version of each field that the system had.
+// emitDelete emits a record's delete, with the version of each field that the system had. From these versions, the other sites can
+// tell whether the delete would destroy an edit that its author had not seen.
 func emitDelete(p *plan.FieldPlanner, life *crdt.Register) {
 	seen := plan.SeenVersions(p)
 	p.Overwrite(life, &plan.Op{
@@ -179,6 +191,7 @@ func CaptureUndelete(p *plan.Planner, in *plan.Intent) {
 		return
 	}
 	life := p.Life(p.ID)
+	// Only the agent's own valid delete is undone here. Reconcile handles a record that another side has deleted.
 	if !plan.IsValidDelete(&life) || !p.IsOwnAuthor(life.Op.Author) || p.Pact.CheckFeedOp(&life.Op) != "" {
 		return
 	}
@@ -195,6 +208,7 @@ func MarkPresent(p *plan.Planner) (stale bool) {
 	detached, updated := p.Shadow.State().IsDetached(), model.Millis(p.Rec.Updated)
 	stale = detached && updated != 0 && updated < p.Shadow.Updated
 	if !stale {
+		// A ticket that can be read again no longer counts as merged into another ticket.
 		p.Do(plan.ForgetMerge)
 		p.SetRegister(p.Key(crdt.AbsenceField(p.Config.Site, p.System)), presenceOf(p))
 	}
@@ -235,6 +249,7 @@ func DropIncoming(p *entries.Planner) {
 	}
 	for _, id := range ids {
 		for _, h := range slices.Clone(p.Record(id).Holds.Open) {
+			// An incoming change is a field's value that was not applied, a write that the system has refused, or any received entry.
 			isIncomingChange := !h.Outgoing && (h.IsUnapplied() || h.IsRefusal() || id != p.ID)
 			if isIncomingChange && h.Code != model.CodeEntryNotRemoved && !h.IsAboutPartner() {
 				p.CloseHold(id, h.Field)
@@ -247,6 +262,7 @@ func DropIncoming(p *entries.Planner) {
 func closeReferenceHolds(p *plan.Planner) {
 	for _, h := range p.Record(p.ID).Holds.Open {
 		if h.Code == model.CodeReferenced {
+			// The row's delete was blocked, and it had offered its unique values to waiting creates. That offer ends.
 			p.Do(plan.WithdrawOffers)
 		}
 		field, _ := p.Pact.Field(h.PactField())

@@ -19,6 +19,12 @@ import (
 // delete the record, or leave the decision to an operator.
 //
 // Throughout, life is the record's lifecycle register, which has the delete, and l is its decoded value.
+//
+// Terms: A linked record is paused while it is restricted, out of scope, or kept here after another side's delete. A record is
+// detached if its shadow says that the local record is deleted. An edit is debounced if the agent waits for further edits before it
+// sends the edit. A stale read returns an outdated state, for example from a replica. A write's deadline is the time until which
+// the agent waits for its effect to show. p.ClockAhead is how far the system's clock is ahead of the agent's, and
+// p.Self.AheadMillis is how far the agent's clock is ahead of the hub's, on which stamps are based.
 
 // Reconcile applies the delete policy if the shared record is deleted. live is true if the record is not deleted, so that its
 // fields may be written. The record must have been read, and must not be paused.
@@ -35,9 +41,11 @@ func Reconcile(p *entries.Planner, d *plan.RemoteDeletion, reentered, debounced 
 	}
 	l, invalid := crdt.DecodeLifecycle(life.Op.Value)
 	deleted := invalid == nil && l.Deleted
+	// A delete that the pact forbids is not applied.
 	if deleted && (p.Pact.CheckFeedOp(&life.Op) != "" || debounced) { // debounced edits are emitted first
 		return false
 	}
+	// The shadow says that the local record is deleted, but it was just read. So a user has restored it.
 	undeleted := p.Shadow.State() == shadow.Detached
 	if undeleted {
 		p.Transition(shadow.OnLocalUndelete)
@@ -114,6 +122,8 @@ func hasEditUnseenByDelete(p *entries.Planner, life *crdt.Register, l *crdt.Life
 				continue
 			}
 			r := p.Desired(p.ChildKey(p.Pact.Fields[i].Name, child, pact.FieldEntry))
+			// A delete does not list the entries that its author has seen. An entry counts as unseen if it entered the feed after the
+			// delete.
 			if !r.IsZero() && !feed.Lineage.Covers(life.Origin, r.Origin) {
 				return true
 			}
@@ -156,8 +166,8 @@ func changedSinceDelete(p *plan.Planner, life *crdt.Register) bool {
 	return ChangedSince(p, own, life.Op.Stamp)
 }
 
-// ChangedSince reports whether p.Rec was last updated after stamp, and also after the agent's own last comment and last write of
-// a field. own is the time of that write, on the system's clock.
+// ChangedSince reports whether p.Rec was last updated after stamp, and also after the agent's own last comment and last write of a
+// field. The argument own is the time of that write, on the system's clock.
 func ChangedSince(p *plan.Planner, own int64, stamp crdt.Stamp) bool {
 	for _, c := range p.Rec.Comments() {
 		if c.Author.Self {
@@ -169,7 +179,8 @@ func ChangedSince(p *plan.Planner, own int64, stamp crdt.Stamp) bool {
 }
 
 // applyDeletePolicy starts the next write that the delete policy requires: first the comment, then the update of fields or the
-// delete. If the delete of a row is blocked, an update that frees the row may come first; see planUnblocking.
+// delete. The delete of a row is blocked while other rows refer to it. An update may then come first, which gives up a unique value
+// or clears a foreign key, so that those rows can change; see planUnblocking.
 func applyDeletePolicy(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Register) {
 	policy := &p.Sys.OnDelete
 	note := DeleteCommentID(p.Planner, life)
@@ -177,6 +188,8 @@ func applyDeletePolicy(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Re
 	commented = commented || hasDeleteComment(p, life)
 	h, _ := p.Hold(p.Shadow.ID, "")
 	retried := h.Code == model.CodeReferenced && h.Version == life.Op.ID()
+	// The delete counts toward the brake only once. If its comment is written, or if it is being retried, it has passed the brake
+	// before.
 	if !commented && !retried {
 		if p.ApplyBrake(model.BrakeDeleteIn, model.Hold{
 			Record: p.Shadow.ID, Key: p.Shadow.Key, Version: life.Op.ID(),
@@ -185,6 +198,8 @@ func applyDeletePolicy(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Re
 			return
 		}
 	}
+	// Mark is the history mark: the ID of the newest history entry before the write. For a comment, it is the key of the newest
+	// comment.
 	in := &plan.Intent{Record: p.Shadow.ID, Key: p.Rec.Key, Revision: p.Rec.Revision, Mark: plan.LastMark(p.Rec.History)}
 	if policy.Comment != "" && !commented && p.Sys.Capabilities.Collections[connectors.Comments].Add {
 		in.Kind, in.Child, in.Mark, in.EntryVersion = connectors.WriteAddEntry, note, entries.LastEntryKey(p.Rec.Comments()), life.Op.ID()
@@ -207,6 +222,7 @@ func applyDeletePolicy(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Re
 		writes = unblocking
 	}
 	in.Kind = connectors.WriteUpdate
+	// The intent files the policy's values under the lifecycle register, because the delete has caused them.
 	in.Fields.Set(crdt.FieldLifecycle, plan.FieldWrite{Writes: shadow.TupleFrom(writes), Version: version})
 	if policy.Delete && len(unblocking) == 0 {
 		if deferDeleteIfReferenced(p.Planner, life, d.Referrers) {
@@ -228,6 +244,7 @@ func deferDeleteIfReferenced(p *plan.Planner, life *crdt.Register, referrers pla
 		return false
 	}
 	h := model.Hold{Record: p.Shadow.ID, Key: p.Shadow.Key, Version: life.Op.ID()}
+	// The step could not check all records that may refer to this record. That is no failed attempt, so the backoff does not grow.
 	if referrers.Unchecked {
 		retryDelete(p, h, 0, "other records may refer to it")
 		return true
@@ -265,6 +282,7 @@ func keepDeletedRecord(p *plan.Planner, written map[string]value.Value) {
 			p.EditShadow().Fields.Set(f, shadow.Field{Observed: shadow.ValuesOf(observed)})
 		}
 	}
+	// With the revision stored, the next poll causes no further read.
 	plan.SaveRevisionOnly(p)
 	p.Note("", journal.DeletedElsewhere, crdt.OpID{}, "")
 	pause(p, shadow.OnRemoteDelete)
@@ -274,6 +292,8 @@ func keepDeletedRecord(p *plan.Planner, written map[string]value.Value) {
 // themselves, because a rebuilt or stale store may have no entry link for that comment.
 func hasDeleteComment(p *entries.Planner, life *crdt.Register) bool {
 	return p.Self.IsRecovered() && slices.ContainsFunc(p.Rec.Comments(), func(c connectors.Entry) bool {
+		// The comment must not be older than the delete, or it belongs to an earlier delete. MaxOrphanTimeDiff allows for the error of
+		// the clocks.
 		at := c.At.Add(entries.MaxOrphanTimeDiff-p.ClockAhead).UnixMilli() - p.Self.AheadMillis
 		return entries.IsDeleteComment(p, connectors.Comments, &c) && at >= life.Op.Stamp.Millis()
 	})
@@ -296,6 +316,7 @@ func ConfirmDeleteWrite(p *plan.Planner, in *plan.Intent) {
 		}
 		return
 	}
+	// If the clock was set back, the write's wait starts again.
 	plan.ClampTime(p, in)
 	if wait := p.Deadline(in) - p.Now; wait > 0 { // a stale read may still return the record
 		p.WaitUntil(p.Now+min(wait, p.Config.MaxRetryDelay().Milliseconds()), "the read that showed the record after its delete may have been stale")

@@ -18,6 +18,12 @@ import (
 // restore_row.go.
 //
 // [HoldReusedKey] handles a key that may name another record now, as after a table was truncated.
+//
+// Terms: A linked record is paused while it is restricted, out of scope, or kept here after another side's delete. A record is
+// detached if its shadow says that the local record is deleted. A stale read returns an outdated state, for example from a replica,
+// and has nothing to do with a stale store. A suspended write is an open write that was put aside, to be confirmed later. Entry
+// links pair the record's comments and files with their shared entries. The history mark (plan.LastMark) is the ID of the record's
+// newest history entry, and not the glossary's mark.
 
 // A RestoreResult is the outcome of [DetectRestore].
 type RestoreResult uint8
@@ -67,6 +73,7 @@ func DetectRestore(p *RestoreInput) RestoreResult {
 	if !held && !plan.IsOlderThanShadow(p.Context) && !isRestoreApproved(p.Planner) {
 		return RestoreNone
 	}
+	// The record's entries and fields equal its shadow, so nothing was lost, and neither a hold nor an approval is needed.
 	if !entries.CollectionsDiffer(p.Entries) && !p.Rec.Deleted && !plan.DiffersFromShadow(p.Context) {
 		if held {
 			p.CloseHold(p.ID, "")
@@ -75,6 +82,7 @@ func DetectRestore(p *RestoreInput) RestoreResult {
 		}
 		return RestoreNone
 	}
+	// Unless an operator has skipped the hold, the record is held or approved. After a skip, the pact's values are written again.
 	if !held || !p.IsSkipped(&h) {
 		return applyRestoreBrake(p.Entries, held)
 	}
@@ -110,7 +118,8 @@ func applyRestoreBrake(p *entries.Planner, held bool) RestoreResult {
 	case stopped:
 		p.WaitUntil(p.Now+max(p.Sys.Capabilities.MaxStaleness, model.MinRetryDelay).Milliseconds(), "the read that showed an older state may have been stale")
 		return RestorePending
-	// More entry links remain to be repaired, so the approval is stored again for the next read.
+	// An operator has approved, and this call repairs a batch of entry links. If more links remain, the approval, which ApplyBrake
+	// has used up, is stored again for the next read.
 	case entries.RelinkEntries(p, false):
 		p.Decide(p.ID, approval)
 		return RestorePending
@@ -172,6 +181,7 @@ func HoldReusedKey(p *plan.Planner) bool {
 			"load them again, or retry to remove them everywhere, or unlink it if it is another record"))
 		return true
 	}
+	// KeysKept is true if most records are unchanged under their keys, as after a table was merely rebuilt.
 	mayBeReused := changed && !p.Rec.KeysKept
 	if mayBeReused && p.Pact.PrimaryKey && p.Shadow.State() == shadow.Synced && plan.DiffersFromShadow(p.Context) {
 		// The new row is then held like any row whose primary key is taken. The old row is created again once its key is free.

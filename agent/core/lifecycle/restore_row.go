@@ -17,6 +17,16 @@ import (
 //
 // The database's mark shows which changes it has missed; see plan.Rollback. When the agent notices that a table has gone back, it
 // compares all rows with their shadows, and then decides on all missed changes together.
+//
+// Terms: a change that the database has missed is held with the code of model.BrakeRestored. Approving that hold shares the
+// database's state, and skipping it writes the missed change again. A row's existence is its last insert or delete that was synced.
+// A record is detached if its shadow says that the local record is deleted. A field is superseded if the pact has a newer version
+// than the version that the database has missed.
+//
+// plan.ExplainField returns a finding, whose Cause says why a field has its value. CauseNone: the database has missed no change of
+// the field. CauseMissed: the field has the value from before a missed change. CauseRewritten: a change was missed, and a user has
+// written the field since. CauseUnknown: one of the last two. CauseUnknownSum: a counter was written since, and it is unknown which
+// earlier deltas it includes.
 
 // The messages of the holds of missed changes.
 const (
@@ -34,6 +44,7 @@ func detectRestoredRow(p *RestoreInput) RestoreResult {
 	holds := &p.Record(p.ID).Holds
 	isRestored := func(code string) bool { return code == model.BrakeRestored.Code() }
 	suspect := isComparing(p.Planner) || plan.IsOlderThanShadow(p.Context)
+	// The usual case: nothing suggests a restore, and no hold or approval remains from an earlier restore.
 	if !suspect && !slices.ContainsFunc(holds.Open, func(h *model.Hold) bool { return isRestored(h.Code) }) &&
 		!slices.ContainsFunc(holds.Decisions, func(d model.Decision) bool { return d.Kind == model.Approved && isRestored(d.Code) }) {
 		return RestoreNone
@@ -100,6 +111,8 @@ func (r *restoredRow) checkMissing() RestoreResult {
 			p.CloseHold(p.ID, f)
 		}
 	}
+	// The row's absence is no loss: its delete is known already, or the database had seen its insert, so that a user has deleted it
+	// since.
 	if r.deleted || p.Shadow.State().IsDetached() || r.keptExistence() {
 		r.closeRowHold()
 		return RestoreNone
@@ -113,9 +126,11 @@ func (r *restoredRow) checkMissing() RestoreResult {
 		recreateRow(p.Planner)
 		return RestorePending
 	}
+	// The agent read the row's insert only long after it was made, so the mark does not show whether the database has the insert.
 	if r.rollback.WasReadLate(plan.Existence(p.Shadow)) {
 		return r.holdRow(missingUnknown, true)
 	}
+	// An operator is asked if the agent may not create rows here, or if the cause is not a failover that has lost only a few minutes.
 	return r.holdRow(missedInsert, !p.Sys.Creates() || r.rollback.NeedsQuestion(r.lifeMillis))
 }
 
@@ -128,6 +143,8 @@ func (r *restoredRow) checkUndeleted() RestoreResult {
 		missedNothing := cause == plan.CauseNone && r.rollback.IsKnown() && !plan.IsRowHeldAsMissed(p.Fields)
 		return cause == plan.CauseRewritten || missedNothing && plan.HasNewValue(p.Fields, f)
 	})
+	// A user has written the row since, or the database had seen the delete, so that a user has inserted the row again. Both are
+	// ordinary changes.
 	if writtenSince || p.Shadow.State().IsDetached() && r.keptExistence() {
 		r.closeRowHold()
 		return RestoreNone
@@ -140,6 +157,7 @@ func (r *restoredRow) checkUndeleted() RestoreResult {
 	}
 	if !plan.IsRowHeldAsMissed(p.Fields) {
 		for _, f := range fields {
+			// The present value is stored, so that any other value is recognized as a later write.
 			plan.NoteRestoredValue(p.Fields, f)
 		}
 	}
@@ -162,9 +180,12 @@ func (r *restoredRow) checkPresent() RestoreResult {
 		releaseRow(p.Planner, "the database has lost the row, and another row has its primary key")
 		return RestorePending
 	}
+	// The row is there although its insert was missed, so it was inserted again. The shadow gets the mark of that new insert.
 	if r.closeRowHold(); insertMissed {
 		plan.NoteExistence(p.Fields)
 	}
+	// An update that the database may have lost is dropped. forgetWrites does that, and returns true if the update is still in
+	// flight.
 	if r.suspect && lacksOpenWrite(p.Planner) && forgetWrites(p.Planner) {
 		return RestorePending
 	}
@@ -186,11 +207,13 @@ func (r *restoredRow) checkField(f crdt.Field) {
 	// The field's old value is obsolete if sharing it would undo a newer change.
 	obsolete := r.deleted || p.Sys.Binding.Receives(f) && plan.IsSuperseded(p.Fields, f)
 	if approved {
+		// An approval is used only once. The approved value then passes as an edit, unless it is an old value that has become obsolete.
 		if p.DropApproval(p.ID, f); obsolete && !plan.HasNewValue(p.Fields, f) {
 			plan.WriteMissedAgain(p.Fields, f, false)
 		}
 		return
 	}
+	// A field without a hold needs no check if the row is not suspect, or if the field has the value that the agent has just written.
 	if !held && (!r.suspect || showsOpenWrite(p.Planner, f)) {
 		return
 	}
@@ -201,6 +224,8 @@ func (r *restoredRow) checkField(f crdt.Field) {
 	case found.Cause == plan.CauseUnknownSum:
 		plan.HoldAmbiguousCounter(p.Fields, f, crdt.OpID{})
 		return
+	// The pact's value is written if an operator has decided so, or if the value is certainly old and is obsolete anyway. The last
+	// argument says whether the value is certainly old. If it is not, it is kept as a conflict, because a user may have written it.
 	case r.isRejected(f), obsolete && found.Cause == plan.CauseMissed && (!held || r.isCertain(f)):
 		plan.WriteMissedAgain(p.Fields, f, found.Cause == plan.CauseMissed && (!held || r.isCertain(f)))
 	default:
@@ -221,6 +246,8 @@ func (r *restoredRow) holdField(f crdt.Field, found plan.Finding) {
 		message = missedUnknown
 	}
 	plan.NoteRestoredValue(r.Fields, f)
+	// An operator is asked if the cause is unknown, if the binding may not write the field, or if the cause is not a failover that
+	// has lost only a few minutes.
 	r.hold(f, message, found.Cause == plan.CauseUnknown || !r.Sys.Binding.Receives(f) || r.rollback.NeedsQuestion(found.SyncedMillis))
 }
 
@@ -248,6 +275,7 @@ func (r *restoredRow) hold(f crdt.Field, message string, ask bool) {
 	h := r.OutgoingHold(model.BrakeRestored.Code(), message)
 	h.Field, h.Quiet = f, isComparing(r.Planner)
 	r.OpenHold(h)
+	// Outside a comparison, the row is read again, because a lagging replica may have answered the read.
 	if !h.Quiet {
 		r.WaitUntil(r.Now+max(r.Sys.Capabilities.MaxStaleness, model.MinRetryDelay).Milliseconds(), "the read that showed an older state may have been stale")
 	} else if ask && !r.State.Restore.Ask {
@@ -300,6 +328,7 @@ func releaseRow(p *plan.Planner, reason string) (released bool) {
 	}
 	// An earlier read that did not find the row has marked it as unshared, which would keep it from being created again.
 	p.SetUnshared(p.Key(""), false)
+	// This forgets that the system has listed the row as deleted.
 	p.Do(plan.DropTombstone{Key: p.Shadow.Key})
 	p.Do(plan.Unlink{Record: p.ID, Reason: reason})
 	return true

@@ -13,6 +13,10 @@ import (
 // A linked record that becomes restricted is paused in both directions: its shadow stays as it was, and the partners' ops wait in
 // the local feed. When the restriction is lifted, the edits of both sides merge as they do after an outage. The partners learn
 // only that they must create no further copy.
+//
+// Terms: a paused record keeps its link, but is not synced. plan.SaveRevisionOnly stores only the revision of such a record, so
+// that the next poll causes no further read. A suspended write is an open write that is put aside, until ResumeWrite has it
+// confirmed.
 
 // HoldRestrictedUnlinked opens a quiet hold that explains why a record in scope is not shared.
 func HoldRestrictedUnlinked(p *plan.Planner) {
@@ -27,6 +31,7 @@ func HoldRestrictedUnlinked(p *plan.Planner) {
 
 // CloseRestrictedUnlinked closes the hold of [HoldRestrictedUnlinked] if it no longer applies.
 func CloseRestrictedUnlinked(p *plan.Planner) {
+	// The hold still applies if the record exists, and plan.Admit, which decides what may be shared, refuses it for its restriction.
 	if p.IsRestricted() && !p.Rec.Deleted && plan.Admit(p.Context, plan.Claim{}).Verdict == plan.Restricted {
 		return
 	}
@@ -38,6 +43,7 @@ func CloseRestrictedUnlinked(p *plan.Planner) {
 func ApplyRestriction(p *plan.Planner) (restricted bool) {
 	state := p.Shadow.State()
 	switch {
+	// p.IsRestricted describes this read, and state.IsRestricted describes the shadow.
 	case !p.IsRestricted() && !state.IsRestricted():
 		return false
 	// The record is paused for another reason, so it is not synced anyway. It cannot resume while it is restricted.

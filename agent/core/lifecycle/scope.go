@@ -15,6 +15,11 @@ import (
 // This file pauses a linked record that leaves the binding's scope, and resumes it when it comes back. For example, a user
 // removes the label by which a ticket is shared, and later adds the label again. The gate (plan.Admit) decides whether a record
 // may be shared. [AdmitLinked] asks the gate, and [UpdateScope] acts on the answer.
+//
+// Terms: a paused record keeps its link, but is not synced. plan.SaveRevisionOnly stores only the revision of such a record, so
+// that the next poll causes no further read. A claim is the agent's own evidence for the gate that a record belongs to this pact. A
+// lookup searches for the correlation key of a create whose answer was lost. A plain link is a link register without a shadow
+// digest, and a null link is a cleared link register, which tells the other sites that the record is not synced here.
 
 // A ScopeResult is the outcome of [UpdateScope].
 type ScopeResult uint8
@@ -34,6 +39,7 @@ const (
 func AdmitLinked(p *plan.Planner) plan.Admission {
 	sh, by, in := p.Shadow, p.Rec.CreatedBy, p.OpenWrite()
 	createUnanswered := in != nil && in.Kind == connectors.WriteCreate && in.Receipt.Key == ""
+	// The system has not named the record as the create's result, and its creator is known and is not the agent.
 	copied := createUnanswered && !by.Self && by != connectors.Actor{}
 	a := plan.Admit(p.Context, plan.Claim{Linked: !copied && !sh.State().IsOutOfScope(), Exempt: sh.Exempt && !copied})
 	if sh.Exempt && (a.Matches || copied) {
@@ -98,6 +104,8 @@ func ReportMatch(p *plan.Planner, id crdt.RecordID, a plan.Admission) {
 		p.OpenHold(p.LocalHold(id, model.CodeMatchFailed, a.Problem.Message+"; the record is not synced until the expression gives true"))
 	case plan.OtherPact:
 		h := p.LocalHold(id, model.CodeOtherPact, "the record is not shared in "+string(p.Pact.Name)+", because "+describeClaim(p))
+		// The refusal is expected if the user has chosen to keep the two syncs apart. It still alerts if the record belongs to another
+		// customer.
 		h.Quiet = p.Origin.KeptApart && p.Origin.Customer == ""
 		p.OpenHold(h)
 	default:
@@ -120,8 +128,9 @@ func describeClaim(p *plan.Planner) string {
 // pause applies the trigger OnLeftScope or OnRemoteDelete, and closes the record's holds. The holds that still apply are opened
 // again when the record resumes.
 //
-// The hold of an ambiguous counter is an exception, and stays while the record is out of scope. The agent could not find its
-// cause again, and would take the counter's difference for a user's change.
+// A counter is ambiguous if the agent does not know whether its last write has changed the number. The hold of such a counter is an
+// exception, and stays while the record is out of scope. The agent could not find its cause again, and would take the counter's
+// difference for a user's change.
 func pause(p *plan.Planner, trigger shadow.Trigger) {
 	p.Transition(trigger)
 	for _, h := range syncHolds(p) {

@@ -20,16 +20,18 @@ import (
 // refer to it. The orders cannot move until the new row exists, and the new row cannot be created while the old row has the
 // address. Two deleted rows that refer to each other block each other too.
 //
-// The agent then updates the row before it deletes it, to free the unique value or to clear the foreign key. That update is never
-// sent, and is undone if the row is restored.
+// The agent then updates the row before it deletes it, to free the unique value or to clear the foreign key. This is called
+// unblocking the delete. That update is never sent, and is undone if the row is restored.
 
 // planUnblocking returns the local values to write before the next attempt to delete the row p.Rec. The result is empty if no
-// update is needed, or if the system has no conditional writes.
+// update is needed, or if the system has no conditional writes, which fail if the row has changed since it was read.
 func planUnblocking(p *plan.Planner, d *plan.RemoteDeletion) map[string]value.Value {
 	writes := map[string]value.Value{}
 	if !p.Sys.Capabilities.Conditional {
 		return writes
 	}
+	// The offer lets a create that is refused for a taken value claim that value from this row. d.Claimed has the unique constraints
+	// that creates have claimed so far.
 	p.Do(plan.OfferUniqueValues)
 	for _, constraint := range d.Claimed {
 		maps.Copy(writes, freeUniqueValue(p, constraint, uint64(p.Self.NextIntent)))
@@ -40,6 +42,7 @@ func planUnblocking(p *plan.Planner, d *plan.RemoteDeletion) map[string]value.Va
 	}
 	// The target of each of these foreign keys is deleted too, and may in turn refer to this row.
 	for _, name := range d.DeadTargets {
+		// A target whose type is created before this row's type is not part of a cycle, so its foreign key need not be cleared.
 		if f, _ := p.Pact.Field(name); p.Pact.Precedes(f.To) || !isNullable(f) || !mayOverwrite(p, f) {
 			continue
 		}
@@ -66,8 +69,9 @@ func mayOverwrite(p *plan.Planner, f *pact.Field) bool {
 	return p.Sys.Binding.Receives(f.Name) && !slices.Contains(p.Pact.Key, f.Name) && (f.Column == nil || f.Column.Generate != "computed")
 }
 
-// freeUniqueValue returns the local values that change one field of a unique constraint, or nil if no field can change. It
-// prefers null to a made-up value. Each seed gives another made-up value, because the system may reject any particular value.
+// freeUniqueValue returns the local values that change one field of a unique constraint, or nil if no field can change. It prefers
+// null to a made-up value. seed varies the made-up value from attempt to attempt, because the system may reject any particular
+// value.
 func freeUniqueValue(p *plan.Planner, constraint []crdt.Field, seed uint64) map[string]value.Value {
 	b := p.Sys.Binding
 	// The last field is tried first, because the first fields tend to name a group, such as a tenant.
@@ -80,6 +84,7 @@ func freeUniqueValue(p *plan.Planner, constraint []crdt.Field, seed uint64) map[
 		if isNullable(f) {
 			candidates = append(candidates, value.Null())
 		}
+		// A foreign key gets no made-up value, because that value would refer to no row.
 		if !f.IsForeignKey() && !slices.ContainsFunc(p.Pact.Table.ForeignKeys, func(k pact.ForeignKey) bool { return slices.Contains(k.Fields, name) }) {
 			observed, _ := p.Observed(name)
 			current, _ := b.Get(name, observed) // null if there is a problem
@@ -96,10 +101,13 @@ func freeUniqueValue(p *plan.Planner, constraint []crdt.Field, seed uint64) map[
 
 // temporaryValues returns values of the shape of current that another row is unlikely to have, the best first.
 func temporaryValues(current value.Value, seed uint64) (all []value.Value) {
+	// Multiplying by this constant turns consecutive seeds into numbers that look random.
 	const goldenRatio = 0x9e3779b97f4a7c15
 	noise := bits.RotateLeft64((seed+1)*goldenRatio, 32)
 	switch current.Kind() {
 	case value.KindInt:
+		// The column's width is unknown, so the candidates lie in the upper halves of the ranges of 32, 16 and 8 bits. The seed chooses
+		// the width to begin with.
 		limits := []int64{math.MaxInt32, math.MaxInt16, math.MaxInt8}
 		for _, limit := range limits[noise>>32%3:] {
 			all = append(all, value.Int(limit-int64(noise%uint64(limit/2))))
@@ -136,9 +144,9 @@ func scramble(text string, noise uint64) string {
 	}, text)
 }
 
-// adoptUnblocking takes the effects of the update in into the shadow, so that they do not count as edits. The changed fields lose
-// their versions, so that the pact's values are written if the row is restored. applied is true if the read shows the update, or
-// if the system has reported its success.
+// adoptUnblocking copies the effects of an unblocking update, the intent in, to the shadow, so that they do not count as edits. The
+// changed fields lose their versions, so that the pact's values are written if the row is restored. applied is true if the read
+// shows the update, or if the system has reported its success.
 func adoptUnblocking(p *plan.Planner, in *plan.Intent) (applied bool) {
 	writes := in.Fields.Get(crdt.FieldLifecycle).Writes
 	// If nobody has touched the row since the update, every change is an effect of the update.

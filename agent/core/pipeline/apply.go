@@ -24,6 +24,10 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file applies the actions that a stage has planned. It starts at apply, and most of it passes each action on to the package
+// that owns the changed table. plan/actions.go explains each action. A run is the way of one record through the stages, with the
+// facts that are loaded for it.
+
 // maxRecent is the number of recently changed records that a system keeps for plan.RecheckSoon.
 const maxRecent = 8
 
@@ -50,7 +54,10 @@ func apply(r *run) error {
 			return err
 		}
 	}
+	// The stage has estimated how much it writes. The transaction's count, which limits the size of a step, is raised to that
+	// estimate.
 	r.t.SpendBytes(max(0, r.SpentBytes-r.t.Spent()))
+	// The facts about these records are now outdated, and are loaded again before the next stage.
 	r.stale = append(append(r.stale, edited...), r.ID)
 	if linked {
 		r.Shadow, err = r.t.LoadShadow(r.System, r.ID)
@@ -77,6 +84,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.SetDefended:
 		return fields.SetDefended(t, system, id, a.Field, a.Edit)
 	case plan.KeepOverwritten:
+		// A follower only receives another record's status and comments. That is why its edit was not shared.
 		if r.Shadow.IsFollower() {
 			a.Reason = shadow.UnsharedFollower
 		}
@@ -178,6 +186,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.MarkUnshared:
 		return record.MarkUnshared(t, system, a.Record)
 	case plan.Merge:
+		// The IDs are sorted, so that the result does not depend on which of the two records has started the merge.
 		pair := []crdt.RecordID{id, a.With}
 		slices.SortFunc(pair, model.CompareIDs)
 		return links.SetMerged(t, r.Pact, pair[1], pair[0], true)
@@ -312,6 +321,7 @@ func applyTask(r *run, task plan.Task) error {
 func holdForBug(r *run, cause error) error {
 	h := model.Hold{System: r.System, Record: r.ID, Code: model.CodeRecordBug, Message: "the record is not synced: " + cause.Error()}
 	if r.read != nil && r.read.Key != "" {
+		// An unlinked record has its holds under the ID that follows from its local key.
 		if h.Key = r.read.Key; r.linkedKey == "" {
 			h.Record = r.t.RecordID(r.System, h.Key)
 		}
@@ -363,8 +373,8 @@ func putOrDelete[R any](t *txn.Txn, row table.Row[*R], value *R) error {
 	return row.Put(t.Tx, value)
 }
 
-// recheckSoon puts the record first in the system's list of records to read again. It does nothing if the system's listings show
-// changes of entries.
+// recheckSoon puts the record first in the system's list of records to read again. Users often correct a comment soon after posting
+// it, and some systems do not list such a record as changed. In any other system, the function does nothing.
 func recheckSoon(r *run) error {
 	if !r.Sys.Capabilities.UnlistedEntryChanges {
 		return nil
@@ -382,12 +392,16 @@ func forgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
 		return err
 	}
 	h, _, err := waits.LoadHold(t, system, t.RecordID(system, key), "")
+	// Only two holds end here: that of a record whose key belongs to another record, and that of a record which waits for the target
+	// of a reference.
 	if err != nil || h.Code != model.CodeKeyCollision && h.Code != model.CodeRefWaiting {
 		return err
 	}
 	if err := waits.CloseHold(t, system, h.Record, ""); err != nil || !t.PactOf(system).PrimaryKey {
 		return err
 	}
+	// Unlinked rows are indexed by their primary keys, so that no second row with such a key is created. natural is the record ID
+	// that follows from this row's primary key.
 	natural, indexed, err := shadow.NaturalIDOfUnlinked(t.Tx, system, key)
 	if err != nil || !indexed {
 		return err

@@ -19,6 +19,11 @@ import (
 
 // This file handles the calls to a system that end without a plain read of a record: a failed read, a write, and the lookup of a
 // create. Each exported function loads the facts for the function of the same name in package stages, and applies its actions.
+//
+// Terms: a lookup searches the system for the correlation key of a create whose outcome is unknown. A run is the way of one record
+// through the stages, and keeps the loaded facts and the first error. get(f())(r) returns the value of f, and leaves its error in
+// the run r. An erased record is a shared record whose data was removed for good, and whose local copies are to be deleted too. A
+// tombstone here means that the system has listed a local record as deleted.
 
 // ReadFailed runs [stages.ReadFailed]. id is the shared record, or zero if the local record is not linked. work is the state that
 // the record's item in the queue had when the read ended.
@@ -34,20 +39,22 @@ func ReadFailed(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, work waits.Wo
 		loadHolds(r, r.LocalID())
 		p.Call.Copy = loadCopy(r)
 	} else if loadLink(r); e.Fault.Class == connectors.ClassNotFound && r.err == nil {
+		// A linked record that is not found may live on as an unlinked record with the same natural key, its replacement.
 		p.Call.Replacement, r.err = refs.FindReplacement(t, r.System, r.Pact, id)
 	}
 	runRule(r, func(p *stages.CallInput) { stages.ReadFailed(p, e) }, p)
 	return r.err
 }
 
-// WriteEnded runs [stages.WriteEnded] for the open write in. If the driver has read the record back after the write, that read
-// then passes the stages.
+// WriteEnded runs [stages.WriteEnded] for an open write, the intent in. If the driver has read the record back after the write,
+// that read then passes the stages.
 func WriteEnded(t *txn.Txn, e *event.Written, in *plan.Intent) error {
 	key := in.Key
 	if in.Kind == connectors.WriteCreate && e.Fault == nil {
 		key = e.Receipt.Key
 	}
 	var r *run
+	// The read-back is used only if it is of the record that was written.
 	if e.Record != nil && key != "" && e.Record.Key == key {
 		r = newRun(t, e.System, in.Record)
 		setRead(t, r.Context, e.Record, plan.ReadInfo{ClockAhead: e.ClockAhead})
@@ -63,11 +70,13 @@ func WriteEnded(t *txn.Txn, e *event.Written, in *plan.Intent) error {
 	return ingest(r, out.NewLink)
 }
 
-// loadWriteEnded loads the facts about the write in, which has ended. fault is nil if the write has succeeded. Most successful
-// writes need hardly any facts.
+// loadWriteEnded loads the facts about a write that has ended, the intent in. fault is nil if the write has succeeded. Most
+// successful writes need hardly any facts.
 func loadWriteEnded(r *run, in *plan.Intent, fault *model.Fault) *stages.CallInput {
 	p := &stages.CallInput{Planners: r.beginStage(nil)}
 	switch {
+	// These writes need the facts about the record here: a failed write, a delete, and the write of a person's opt-out to an unlinked
+	// record.
 	case fault != nil || in.Kind == connectors.WriteDelete || in.UnsubscribesUnlinked():
 		work, _, err := waits.LoadWork(r.t, r.System, plan.WorkItem(in))
 		r.check(err)
@@ -80,13 +89,14 @@ func loadWriteEnded(r *run, in *plan.Intent, fault *model.Fault) *stages.CallInp
 			loadWrittenEntries(r, in)
 		}
 	case in.Kind == connectors.WriteCreate:
+		// Relinks is true if the record's link register is written already, so that the record has had a link here before.
 		p.Call.Relinks = !get(txn.DesiredID(r.t, r.KeyOf(r.ID, crdt.LinkField(r.Config.Site, r.System))))(r).IsZero()
 	}
 	p.Call.Write = in
 	return p
 }
 
-// Found runs [stages.Found] for the result of looking up the open create in.
+// Found runs [stages.Found] for the result of looking up an open create, the intent in.
 func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
 	r := runOfKey(t, e.System, in.Record, "")
 	if r.Pact == nil {
@@ -122,6 +132,7 @@ func runOfKey(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) *
 
 // loadCall loads the facts about a read or write that has ended. fault may be nil.
 func loadCall(r *run, fault *model.Fault, work waits.WorkState) plan.CallFacts {
+	// With NotesEnds, the hold of a missing record is quiet while the brake for deletes allows it.
 	if fault != nil && fault.Class == connectors.ClassNotFound && r.Sys.NotesEnds {
 		r.Allowed.DeleteOut = r.allowance(model.BrakeDeleteOut)
 	}
@@ -137,8 +148,8 @@ func loadCall(r *run, fault *model.Fault, work waits.WorkState) plan.CallFacts {
 	return call
 }
 
-// loadRefusal loads the facts that may explain why the create in has failed. The result is zero for any other write, and if fault
-// is nil.
+// loadRefusal loads the facts that may explain why a create, the intent in, has failed. The result is zero for any other write, and
+// if fault is nil.
 func loadRefusal(r *run, in *plan.Intent, fault *model.Fault) (facts plan.RefusedReferences) {
 	if in.Kind != connectors.WriteCreate || fault == nil {
 		return facts

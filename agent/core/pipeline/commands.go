@@ -23,6 +23,9 @@ import (
 // This file stores the commands that staff write in a ticket's internal notes, such as /link OPS-12. Each command becomes a task
 // in the table Commands, and package agent/driver/notes runs and answers it. Notes from before commands were turned on do not
 // count.
+//
+// Terms: an internal note is a comment that only staff can see. A task without an Outcome is pending. The agent answers a command
+// with a note of its own.
 
 // UpdateCommandStart stores the time since which a system's notes count as commands, or 0 if commands are turned off. Call it
 // before each page of changes.
@@ -35,6 +38,7 @@ func UpdateCommandStart(t *txn.Txn, system string) error {
 	switch {
 	case !t.Config.Systems[system].Commands:
 		start = 0
+	// No start is stored, and no poll has ended yet, so the system is new to the store.
 	case st.CommandsMillis == 0 && st.ListedMillis == 0:
 		if start, err = firstCommandStart(t, system); err != nil {
 			return err
@@ -54,8 +58,9 @@ func firstCommandStart(t *txn.Txn, system string) (millis int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	// A store that replaces a lost store does not know when the system was connected. The system's lineage has the links that
-	// removed syncs have left.
+	// A store that replaces a lost store does not know when the system was connected. The system's lineage, which is not the hub's,
+	// is the name under which removed syncs between the same sides have left their links. It is alone if the sync has no other side
+	// yet.
 	continues := times.ConnectedMillis == 0
 	if l := t.Config.Systems[system].Lineage; !continues && l != "" && !l.IsAlone() {
 		continues, err = l.HasLinks(t.Tx)
@@ -81,12 +86,13 @@ func IsRecentCommand(t *txn.Txn, system string, at time.Time, ahead time.Duratio
 //
 // A command that staff have not written is stored as skipped. It then does not run even if staff make the comment internal later.
 func addCommand(t *txn.Txn, rc *plan.Context, c *connectors.Entry, position int) error {
+	// The neighbors are the systems that sync the same local records in other pacts.
 	for _, system := range slices.Concat([]string{rc.System}, rc.Sys.NeighborNames()) {
 		if known, err := TaskRow(system, rc.Rec.Key, c.Key).Exists(t.Tx); err != nil || known {
 			return err
 		}
 	}
-	// Commands run in the order of their digests: by time, and then by position.
+	// Commands run in the order of their Digest. It is no hash here, but sorts by time, and then by position.
 	task := &agentv1.NoteTask{Digest: fmt.Sprintf("%016x%08x", model.Millis(c.At), position)}
 	if notemark.IsByStaff(c) {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeCommand, System: rc.System})

@@ -26,6 +26,12 @@ import (
 // This file loads the facts for the stages of a linked record: loadConfirm, loadCapture, loadResolve and loadWrite each return
 // one stage's input. Facts stay in the run from stage to stage, and reload refreshes the facts that actions have changed. A
 // loader returns no error. It leaves the first error in the run, and the stage is then skipped.
+//
+// Terms: a run is the way of one record through the stages. An unconfirmed write is a write that the agent has given up, but that
+// may still take effect. A suspended write is an open write that was put aside, for example while the record is out of scope. An
+// erased record is a shared record whose data was removed for good, and whose local copies are to be deleted too. A follower is a
+// ticket that only receives the status and the comments of another shared record. A derived field gets its local value from an
+// expression over shared values. A target is the record that a reference or a foreign key names.
 
 // get lets a loader use the result of a call that can fail as an expression. get(load())(r) returns the loaded value, and leaves
 // the error in r.
@@ -48,12 +54,15 @@ func loadSystem(r *run) {
 	r.State, r.Times = get(waits.LoadSystemState(t.Tx, r.System))(r), get(intents.LoadBackfillTimes(t, r.System))(r)
 	r.Feed, r.KeyWaits = get(localfeed.GetFeed(t.Tx, r.Pact.Name))(r), get(localfeed.CountKeyWaits(t.Tx, r.Pact.Name))(r)
 	if r.Sys.Capabilities.Table {
+		// Recovery is the position that a table keeps in its own database.
 		r.Recovery = get(record.LoadRecovery(t, r.System))(r)
 	}
+	// If two agents of this site use the same system name, the agent without links must stop. Only then is the count needed.
 	if r.err == nil && r.State.OtherAgent != "" {
 		r.LinkCount, _, r.err = shadow.Count(t.Tx, r.System)
 	}
 	r.Allowed.ChangeOut, r.Allowed.ChangeIn = r.allowance(model.BrakeChangeOut), r.allowance(model.BrakeChangeIn)
+	// If the brake lets no edit pass, a statement that has changed most rows may be the cause. MassEdited has its columns.
 	if r.MassEdited = nil; r.Allowed.ChangeOut == 0 {
 		r.MassEdited = get(waits.MassEditedFields(t, r.System))(r)
 	}
@@ -139,6 +148,7 @@ func loadLink(r *run) {
 	}
 	loadConflicts(r)
 	loadCounterparts(r)
+	// The facts below are loaded once for each local key.
 	if r.linkedKey == r.Shadow.Key {
 		return
 	}
@@ -147,12 +157,15 @@ func loadLink(r *run) {
 	loadRecord(r, r.Shadow.Shared())
 	loadErasedAs(r, r.Shadow.Key)
 	r.Suspended = get(intents.LoadSuspended(t, system, r.ID))(r)
+	// Defended has the local edits that the agent defends if they lose a conflict, and Loops has the counts by which it detects
+	// fields that change back and forth without end.
 	r.fields.Defended, r.fields.Loops = get(fields.LoadAllDefended(t, system, r.ID))(r), get(fields.LoadLoops(t, system, r.ID))(r)
 }
 
 // loadConflicts loads the record's open conflicts.
 func loadConflicts(r *run) {
 	key := r.KeyOf(r.ID, "")
+	// The record's registers show whether it has any conflict, which saves two lookups for most records.
 	if r.Conflicts, r.fields.Lost = nil, nil; r.Registers(key).Received.Fields(crdt.Field.IsConflict) != nil {
 		r.Conflicts, r.fields.Lost = get(localfeed.ConflictsOf(r.t.Tx, key))(r), get(fields.LoadLost(r.t, r.Pact, key))(r)
 	}
@@ -166,6 +179,7 @@ func loadConfirm(r *run, link stages.NewLink) *stages.ConfirmInput {
 		return in
 	}
 	r.SetShadow(r.Shadow)
+	// Leftover is true if entry links remain from an earlier link of the record.
 	in.Leftover = get(shadow.HasLeftoverEntries(r.t.Tx, r.System, r.ID))(r)
 	// A sibling syncs the same local records as another record type of this pact, and a neighbor syncs them in another pact.
 	r.fields.HasSibling = slices.ContainsFunc(slices.Concat(r.Sys.Siblings, r.Sys.NeighborNames()), func(system string) bool {
@@ -175,6 +189,7 @@ func loadConfirm(r *run, link stages.NewLink) *stages.ConfirmInput {
 	if mayBeUpserted(r) {
 		in.Owner = loadOwnership(r)
 	}
+	// The table has gone back in time, so this row may be an earlier row with the same primary key.
 	if r.State.GetRestore() != nil && !r.Rec.Deleted {
 		in.KeyUsedBefore = get(links.WasKeyUsedBefore(r.t, r.Context))(r)
 	}
@@ -188,6 +203,7 @@ func loadConfirm(r *run, link stages.NewLink) *stages.ConfirmInput {
 // the record that has the same unique value, instead of creating a record.
 func mayBeUpserted(r *run) bool {
 	in := r.OpenWrite()
+	// A record that the agent has created is exempt from the binding's condition. That is the risk if the record is not really new.
 	if !r.Shadow.Exempt || in == nil || in.Kind != connectors.WriteCreate || r.Rec.Created.IsZero() {
 		return false
 	}
@@ -220,6 +236,7 @@ func loadCapture(r *run, confirmed *stages.Confirmed, existing bool) *stages.Cap
 	in := &stages.CaptureInput{Planners: r.beginStage(confirmed), Confirmed: confirmed}
 	loadLink(r)
 	loadContent(r, in.Planners)
+	// Deleted comments and files count toward the same brake as deleted records.
 	if confirmed.Mode == stages.Deleted || len(r.Sys.Binding.Collections()) > 0 {
 		r.Allowed.DeleteOut = r.allowance(model.BrakeDeleteOut)
 	}
@@ -235,6 +252,8 @@ func loadCapture(r *run, confirmed *stages.Confirmed, existing bool) *stages.Cap
 func loadLocalDeletion(r *run) (d plan.LocalDeletion) {
 	d.Replacement = get(refs.FindReplacement(r.t, r.System, r.Pact, r.ID))(r)
 	d.Sends = get(record.SendsDelete(r.t, r.Context))(r)
+	// The deletion is waiting, because the record may have moved. Listed says whether a poll has been processed that would show the
+	// new key.
 	if h, _ := r.Hold(r.ID, ""); h.Code == model.CodeMaybeMoved {
 		d.Listed = get(waits.PollListingProcessed(r.t, r.System, h.SinceMillis+lifecycle.MoveWait(&r.Sys.Capabilities).Milliseconds()))(r)
 	}
@@ -263,6 +282,8 @@ func loadResolve(r *run, confirmed *stages.Confirmed, captured *stages.Captured)
 		return in
 	}
 	d := &in.Deletion
+	// If other records block the delete, the agent may first update the row: to free the unique values that waiting creates have
+	// claimed, or to clear its foreign keys to rows that are deleted too.
 	if d.Referrers = loadReferrers(r); r.HoldCode(r.ID) == model.CodeReferenced {
 		d.Claimed, d.DeadTargets = get(refs.ClaimedValues(r.t, r.Context))(r), get(links.DeadTargets(r.t, r.Context))(r)
 	}
@@ -280,6 +301,7 @@ func loadReferrers(r *run) plan.Referrers {
 func loadWrite(r *run, confirmed *stages.Confirmed, captured *stages.Captured, writable bool) *stages.WriteInput {
 	in := &stages.WriteInput{Planners: r.beginStage(confirmed), Confirmed: confirmed, Captured: captured, Writable: writable}
 	loadLink(r)
+	// KeyTargets is set for a table with foreign keys, whose write may have to wait for their targets.
 	if loadContent(r, in.Planners); writable && len(r.Sys.KeyTargets) > 0 && !r.Shadow.IsFollower() {
 		in.ForeignKeys = get(links.OutdatedKeyTargets(r.t, r.Context))(r)
 	}

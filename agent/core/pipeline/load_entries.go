@@ -22,6 +22,11 @@ import (
 // This file loads the facts about a record's entries: its comments, worklogs and files. Each entry syncs as a small shared
 // record, which is called a child. A rule may only ask about a child that is loaded, so loadEntries loads every child that a rule
 // could need, including the IDs that new local entries would get.
+//
+// Terms: an entry link pairs a local entry with a child. A link has MissingMillis once a complete read has lacked the entry, and is
+// Gone once the entry counts as deleted. An earlier sync is a sync that was removed, and whose links, the former links, the agent
+// has kept for its successor. An unconfirmed write is a write that the agent has given up, but that may still take effect. A
+// suspended write is an open write that was put aside. r.read is nil if the record was not read.
 
 // loadEntries loads the facts about the entries of the record with r.Shadow. A further call in the same run adds only the entries
 // that a stage has brought into play since.
@@ -52,6 +57,7 @@ func loadEntries(r *run) {
 	if r.read == nil || r.err != nil {
 		return
 	}
+	// New comments keep their order, and so may have to wait for the entries that the system has refused.
 	r.entries.Refused = get(waits.WaitingRefusals(r.t, r.System, r.ID))(r)
 	for _, h := range r.entries.Refused {
 		loadEntry(r, h.Record)
@@ -61,9 +67,11 @@ func loadEntries(r *run) {
 			loadLocalEntry(r, rule.Collection(), &r.read.Children[rule.Collection()][i])
 		}
 	}
+	// These comments were sent in an earlier sync. If a user has deleted one of them since, its copies must still be removed.
 	for key := range r.entries.Former.Originals { // order does not matter
 		loadEntry(r, r.EntryID(r.Shadow.Key, connectors.Comments, key))
 	}
+	// These are the files that stand in for over-long texts.
 	for _, id := range entries.DerivedIDs(r.entryPlanner()) {
 		loadEntry(r, id)
 	}
@@ -88,6 +96,7 @@ func loadEntryLinks(r *run) {
 	r.entriesKey = r.Shadow.Key
 	r.entries = plan.EntryFacts{Links: get(shadow.LoadEntries(r.t.Tx, r.System, r.ID))(r), Children: map[crdt.RecordID][]crdt.RecordID{}}
 	r.loadedEntries = map[crdt.RecordID]bool{}
+	// The system's lineage, which is not the hub's, is the name under which earlier syncs have left their links.
 	if r.Sys.Lineage != "" {
 		r.entries.Former = get(r.Sys.Lineage.ByKey(r.Shadow.Key).Load(r.t.Tx))(r)
 	}
@@ -113,6 +122,7 @@ func loadChildren(r *run) {
 	for _, child := range r.entries.Links.Children() { // order does not matter
 		loadEntry(r, child)
 	}
+	// Copies has the local entries that the agent has written for other syncs, which this sync may have to keep to itself.
 	r.entries.Copies = map[connectors.Collection]map[string]bool{}
 	for _, rule := range r.Sys.Binding.Collections() {
 		r.entries.Copies[rule.Collection()] = get(record.Copies(r.t, r.Context, rule.Collection()))(r)
@@ -155,6 +165,8 @@ func loadLocalEntry(r *run, collection connectors.Collection, c *connectors.Entr
 		loadEntry(r, named)
 	}
 	for _, key := range slices.Compact([]connectors.Key{r.Shadow.Key, r.Rec.Key}) {
+		// The two keys differ if the record has moved. If the entry's key has an old link, c may be a new entry that reuses the key,
+		// and then gets another ID.
 		loadEntry(r, entries.LocalEntryID(r.entryPlanner(), key, collection, c, false))
 		if linked {
 			loadEntry(r, entries.LocalEntryID(r.entryPlanner(), key, collection, c, true))

@@ -22,6 +22,12 @@ import (
 // This file loads the facts about records without a link. loadIdentify does so for a local record, such as a new ticket.
 // loadShared does so for a shared record that has no copy in this system yet. [plan.LocalFacts] and [plan.SharedFacts] explain
 // each fact.
+//
+// Terms: get(f())(r) returns the value of f, and leaves its error in the run r. An erased record is a shared record whose data was
+// removed for good, and whose local copies are to be deleted too. An earlier sync is a sync that was removed, and whose links, the
+// former links, the agent has kept for its successor. Adoption is linking a record again as it was in such a sync. A late create
+// has timed out and was given up, but may still take effect. A target is the record that a reference or a foreign key names.
+// r.LocalID() is the ID that follows from the local key, under which an unlinked record has its holds.
 
 // loadIdentify loads the input of the Identify stage, for a local record that has no link.
 func loadIdentify(r *run) *stages.IdentifyInput {
@@ -34,11 +40,14 @@ func loadIdentify(r *run) *stages.IdentifyInput {
 		r.Allowed.DeleteIn = r.allowance(model.BrakeDeleteIn)
 		local.Referrers = loadReferrers(r)
 	}
+	// A user may have moved the ticket here from another project of the binding, where it is linked.
 	local.Moves = get(links.Moves(t, rc))(r)
 	for _, m := range local.Moves {
 		loadRecord(r, m.Shadow.ID)
 	}
 	loadCreates(r, local)
+	// In the earlier sync, the record may have been a follower, which only receives another record's status and comments. That other
+	// record is then needed too.
 	if r.check(links.LoadAdoption(t, rc, local)); local.Adoption.Follows != "" {
 		loadRecord(r, local.Adoption.Record)
 	}
@@ -47,6 +56,7 @@ func loadIdentify(r *run) *stages.IdentifyInput {
 	if local.KeyMatch || r.Rec.Deleted || local.Copy != nil {
 		loadBlocked(r, local)
 	}
+	// The remaining facts serve to share or link the record. A deleted record needs them only if the agent may have created it.
 	if r.err != nil || r.Rec.Deleted && !r.Rec.CreatedBy.Self {
 		return in
 	}
@@ -68,6 +78,7 @@ func loadSelection(r *run, local *plan.LocalFacts) {
 	loadErasedAs(r, key)
 	local.Excluded = get(shadow.IsMarkedUnlinked(t.Tx, r.System, key))(r)
 	local.Selected = get(shadow.IsSelected(t.Tx, r.System, key))(r)
+	// A record that is older than the backfill's limit is shared only if something asks for it, such as a record that refers to it.
 	local.Awaited = r.Sys.PredatesBackfill(r.Rec) && get(refs.IsAwaited(t, r.System, key))(r)
 }
 
@@ -107,6 +118,7 @@ func loadCreates(r *run, local *plan.LocalFacts) {
 			local.Ownership = loadOwnership(r)
 		}
 	}
+	// A late create can only have made a record of the agent's account. A user's clone of a ticket may have the same correlation key.
 	if !r.Rec.CreatedBy.Self {
 		own.Late = nil
 	}
@@ -144,6 +156,7 @@ func loadMatches(r *run, in *stages.IdentifyInput) {
 	loadRecord(r, candidate)
 	local.Former, local.FormerCertain, err = links.FormerRecord(t, rc)
 	r.check(err)
+	// The ID of an erased record is never used again. If the record would get such an ID, it gets a successor of that ID.
 	r.ID, local.Erased, err = erasure.Successor(t, rc, cmp.Or(local.Former, candidate))
 	r.check(err)
 	if local.FormerCertain {
@@ -160,6 +173,8 @@ func loadMatches(r *run, in *stages.IdentifyInput) {
 		loadErasedAs(r, old.Key)
 		loadEntries(r)
 		r.Shadow = nil
+	// The row has the primary key of a shared row. Linking the two must wait while the target of a foreign key is unlinked, and the
+	// policy says which side wins if an existing row differs.
 	case r.Pact.PrimaryKey:
 		local.Disputed = get(links.MissingKeyTarget(t, rc, r.ID, true))(r)
 		if local.Existing {
@@ -168,8 +183,9 @@ func loadMatches(r *run, in *stages.IdentifyInput) {
 	}
 }
 
-// loadBlocked loads the shared records that cannot be created because the local record has their natural key. If there are any,
-// it also loads the record's claim in each sibling, which is a system that binds the same table to another record type.
+// loadBlocked loads the shared records that cannot be created because the local record has their natural key. If there are any, it
+// also loads the record's claim in each sibling, which is a system that binds the same table to another record type. The claim is
+// the evidence from which plan.Admit decides whether the sibling may share the record.
 func loadBlocked(r *run, local *plan.LocalFacts) {
 	t := r.t
 	if local.Blocked = get(links.BlockedByKey(t, r.Context))(r); len(local.Blocked) == 0 {
@@ -215,6 +231,8 @@ func loadShared(r *run, p *stages.Planners) *plan.SharedFacts {
 		// The holds of the zero ID have the last failed search for the fields that make the system refuse a create.
 		loadHolds(r, crdt.RecordID{})
 	}
+	// Without correlation keys, a system gets one create at a time, and a create counts as lost only once all listed records are
+	// read.
 	if !r.Sys.Capabilities.Correlation {
 		shared.Creates = creates(get(intents.List(t.Tx, r.System))(r)...)
 		shared.Unread = known.Write != nil && get(waits.HasUnreadUnlinked(t, r.System))(r)

@@ -37,6 +37,7 @@ func syncRecord(r *run, link stages.NewLink) {
 		}
 	}
 	confirmed := runStage(r, stages.Confirm, loadConfirm(r, link))
+	// Confirm answers Ignored if no later stage may run for this read.
 	if !r.isLinked() || confirmed.Mode == stages.Ignored {
 		return
 	}
@@ -145,9 +146,10 @@ func NewContext(t *txn.Txn, system string, rec *connectors.Record, read plan.Rea
 	return rc
 }
 
-// setRead puts a read into rc, in the form in which the rules expect it. It moves the agent's notes and the staff's commands out
-// of the comments, and adapts the binding to the record. It also loads what other syncs have written to the record, and whether a
-// shared parent brings the record into scope.
+// setRead puts a read into rc, in the form in which the rules expect it. It moves the agent's notes and the staff's commands out of
+// the comments, because those never sync. An internal note that begins with the word CommentMark, by which staff address the other
+// side, becomes an ordinary comment. It adapts the binding to the record. It also loads what other syncs have written to the
+// record, and whether a shared parent brings the record into scope.
 func setRead(t *txn.Txn, rc *plan.Context, rec *connectors.Record, read plan.ReadInfo) {
 	rec = plan.SeparateNotes(notemark.ReleaseMarked(rec, rc.Sys.CommentMark), rc.Sys.Addressees)
 	rc.Sys.Binding = model.ForRecord(rc.Sys.Binding, rec)
@@ -162,6 +164,7 @@ func setRead(t *txn.Txn, rc *plan.Context, rec *connectors.Record, read plan.Rea
 func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read plan.ReadInfo) error {
 	r := newRun(t, system, crdt.RecordID{})
 	setRead(t, r.Context, rec, read)
+	// The agent remembers which values other syncs have written to the record. A value that a user has replaced since is forgotten.
 	t.Fail(record.ForgetReplacedValues(t, r.Context))
 	return ingest(r, stages.NewLink{})
 }
@@ -175,6 +178,7 @@ func ingest(r *run, link stages.NewLink) (err error) {
 			return err
 		}
 	}
+	// The ID is zero, or is not linked to this local record, so the link is looked up by the local key.
 	if rc.Shadow == nil || rc.Shadow.Key != rc.Rec.Key {
 		var linked bool
 		id, linked, err = t.RecordByKey(rc.System, rc.Rec.Key)
@@ -185,12 +189,14 @@ func ingest(r *run, link stages.NewLink) (err error) {
 	if err != nil {
 		return err
 	}
+	// The facts about the system are still valid, and are carried over to the new run.
 	system := r.SystemFacts
 	r = runIn(t, rc, id)
 	r.SystemFacts = system
 	if syncRecord(r, link); r.err != nil {
 		return r.err
 	}
+	// If subtasks follow their parent into and out of scope, this read may have to queue the record's subtasks.
 	return refs.FollowParents(t, rc.System, rc.Rec)
 }
 
@@ -236,6 +242,7 @@ func runEntryRule(r *run, load func(*run), rule func(*entries.Planner)) error {
 	}
 	p := r.beginStage(nil)
 	loadLink(r)
+	// The rules for entries need a shadow, so an unlinked record gets an empty shadow.
 	r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: r.ID})
 	load(r)
 	runRule(r, rule, p.Entries)

@@ -15,6 +15,10 @@ import (
 
 // A listing may name thousands of tickets of which a sync shares only a few. This file saves the reads of the other tickets, by
 // judging the summary that the listing has of each ticket.
+//
+// Terms: a listing is a system's list of changed or existing records, and a summary is the few fields that it shows of a record. It
+// is not the summary of an attestation. A Manual system shares a record only on request. An erased record is a shared record whose
+// data was removed for good, and whose local copies are to be deleted too. A former link is a link that a removed sync has left.
 
 // NeedsNoRead reports whether the summary of a listed record shows that a read would change nothing. Two things must hold. First,
 // the record is not to be shared: it does not match the binding, is shared only on request, or was last changed before notBefore.
@@ -27,7 +31,8 @@ func NeedsNoRead(t *txn.Txn, system string, item connectors.Item, notBefore time
 		return false, nil
 	}
 	if p := t.PactOf(system); p == nil || len(p.Key) > 0 {
-		// With a natural key every record must be read, so that it can be indexed by that key.
+		// With a natural key every record must be read, so that it enters the index of natural keys. That index keeps the agent from
+		// creating a second record with the same key.
 		return false, nil
 	}
 	old := !s.Updated.IsZero() && s.Updated.Before(notBefore)
@@ -38,6 +43,7 @@ func NeedsNoRead(t *txn.Txn, system string, item connectors.Item, notBefore time
 	if own, err := mayBeOwnCopy(t, system, s); err != nil || own {
 		return false, err
 	}
+	// A subtask may be shared because its parent is, even if it does not match the binding itself.
 	if follows, err := refs.MayFollow(t, system, item.Key, s.Fields); err != nil || follows {
 		return false, err
 	}
@@ -48,6 +54,7 @@ func NeedsNoRead(t *txn.Txn, system string, item connectors.Item, notBefore time
 // mayBeOwnCopy reports whether the agent may have created a record without learning its key. Such a record is synced even if it
 // does not match the binding.
 func mayBeOwnCopy(t *txn.Txn, system string, s *connectors.Summary) (bool, error) {
+	// The summary shows that the agent has not created the record: it has another creator, or lacks a correlation key.
 	if s.Foreign {
 		return false, nil
 	}
@@ -89,11 +96,13 @@ func isKnownKey(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	if f, err := links.FormerLink(t, system, key); err != nil || f.State != shadow.FormerNone {
 		return true, err
 	}
+	// A record is awaited if another record refers to it, and waits for it to be shared.
 	return refs.IsAwaited(t, system, key)
 }
 
-// SelectForBackfill marks an old unlinked record as selected by a backfill, so that it is shared despite its age. The mark
-// outlasts the job, because a brake may hold the record for longer. A record that is shared only on request gets no mark.
+// SelectForBackfill stores that a backfill has selected an old unlinked record, so that it is shared despite its age. The selection
+// outlasts the job, because a brake may hold the record for longer. A record that is shared only on request is not selected, and
+// neither is a trial record, which was made to test the sync.
 func SelectForBackfill(t *txn.Txn, system string, rec *connectors.Record) error {
 	sys := t.Config.Systems[system]
 	needsMark := func() bool { return sys.PredatesBackfill(rec) && !sys.Manual && !rec.IsTrial() }

@@ -17,6 +17,10 @@ import (
 // This file finds edited and deleted comments in a system whose listing does not report them. If a user deletes a comment with a
 // password there, the ticket does not appear as changed. The agent therefore reads a few linked records again after a poll, which
 // is called a recheck. A recheck has two batches: records that shared something recently, and all linked records in turn.
+//
+// Terms: a listing is the list of changed records that a poll returns. Content is withdrawn if its author has deleted it or edited
+// it out. An entry link pairs a local comment or file with its shared entry, and CreatedHere is true if the local entry is the
+// original. A detached record is deleted in its system.
 
 const (
 	// recheckPaceMillis is the least time between two rechecks of a system.
@@ -34,9 +38,9 @@ const (
 	maxRereadBatch = 30
 )
 
-// Recheck runs after a poll. In a system that does not list changes of entries, it queues reads of a few records whose content
-// was shared. Half of the reads go to the records that last shared something, because users mostly take a comment back soon after
-// posting it. The other half goes to the linked records in turn. The reads have the sweep's priority.
+// Recheck runs after a poll. In a system that does not list changes of entries, it queues reads of a few records whose content was
+// shared. Half of the reads go to the records that last shared something, because users mostly take a comment back soon after
+// posting it. The other half goes to the linked records in turn. The reads have the sweep's low priority.
 //
 // If the system does not even list new entries, every linked record has its turn, and the turns come faster.
 func Recheck(t *txn.Txn, system string) error {
@@ -50,11 +54,15 @@ func Recheck(t *txn.Txn, system string) error {
 	}
 	state := cmp.Or(st.Recheck, new(agentv1.Recheck))
 	since := t.Now - state.LastMillis
+	// The last recheck was too recent, or the system is busy. since is negative if the clock was set back, and the recheck then runs.
 	if 0 <= since && since < recheckPaceMillis || int(st.InFlight) >= t.Config.Capacity(system) {
 		return nil
 	}
+	// The two batches together fill one call that reads ReadBatch records. If the polls are far apart, a batch has a record for each
+	// recheckPaceMillis that has passed. It has at least one record.
 	batch := min(max(sys.Capabilities.ReadBatch/2, int(min(since/recheckPaceMillis, maxRecheckCalls)), 1), maxRecheckBatch)
 	for range min(batch, len(state.Recent)) {
+		// Turn rotates through the recent records, so that each gets its read even if the batch is smaller than the list.
 		state.Turn++
 		if _, err := recheckRecord(t, system, connectors.Key(state.Recent[state.Turn%uint64(len(state.Recent))])); err != nil {
 			return err
@@ -72,7 +80,7 @@ func Recheck(t *txn.Txn, system string) error {
 
 // recheckLinked queues reads of up to n linked records whose keys follow the key after. It returns the key after which the next
 // recheck continues, or "" to start over. It queues nothing while the last read of the previous recheck is still waiting, so that
-// it builds no backlog in a system that is paused or out of quota.
+// reads do not pile up in a system that is paused or out of quota.
 func recheckLinked(t *txn.Txn, system string, after connectors.Key, n int) (string, error) {
 	last, queued, err := waits.LoadWork(t, system, model.KeyItem(after))
 	if err != nil || queued && last.Cause == model.CauseSweep && last.Attempts == 0 {
@@ -113,6 +121,8 @@ func recheckRecord(t *txn.Txn, system string, key connectors.Key) (bool, error) 
 	if err != nil {
 		return false, err
 	}
+	// keepsText is true if one of the record's fields still has withdrawn text. A record came from this system if its ID follows from
+	// its local key.
 	if keepsText || t.Config.Systems[system].Capabilities.UnlistedNewEntries || t.RecordID(system, key) == id {
 		return true, waits.EnqueueItem(t, system, model.KeyItem(key), t.Now, false, model.CauseSweep)
 	}

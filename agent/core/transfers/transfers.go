@@ -30,6 +30,9 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// Terms: each system has a queue of its own for transfers, which package waits keeps like the queue of another system, under the
+// name table.TransferQueue(system). An entry link pairs a local file with its shared entry, whose ID is called child.
+
 // maxTransfersInFlight limits the concurrent transfers per system.
 const maxTransfersInFlight = 2
 
@@ -39,6 +42,7 @@ func ScheduleTransfers(t *txn.Txn, system string) error {
 	if st, err := waits.LoadSystemState(t.Tx, queueName); err != nil || st.Items == 0 || t.PactOf(system) == nil {
 		return err
 	}
+	// No transfer starts before the agent has reached a hub since its start.
 	if feed, err := localfeed.GetFeed(t.Tx, t.PactOf(system).Name); err != nil || !feed.HeadKnown() {
 		return err
 	}
@@ -47,6 +51,7 @@ func ScheduleTransfers(t *txn.Txn, system string) error {
 		if err != nil || st.InFlight >= maxTransfersInFlight {
 			return err
 		}
+		// A queue has two lanes, one for current work (Live) and one for bulk work. Transfers use only the first.
 		it, due, ok, err := waits.NextItem(t, waits.Live, queueName)
 		if err != nil || !ok {
 			return err
@@ -59,12 +64,13 @@ func ScheduleTransfers(t *txn.Txn, system string) error {
 			return err
 		}
 	}
+	// One step starts only so many transfers, so another step follows at once.
 	t.WakeAt(t.Now)
 	return nil
 }
 
-// startTransfer asks the driver to perform the queued transfer it, or removes the transfer from the queue if it is no longer
-// needed. rule is the binding's rule for attachments, or nil.
+// startTransfer asks the driver to perform a queued transfer, the item it, or removes the transfer from the queue if it is no
+// longer needed. rule is the binding's rule for attachments, or nil.
 func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it model.Item) error {
 	queueName := table.TransferQueue(system)
 	state, _, err := waits.LoadWork(t, queueName, it)
@@ -88,6 +94,8 @@ func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it mode
 // closeTransferHold closes the hold that an earlier failure of a transfer has opened. The transfer has now succeeded, or is no
 // longer needed.
 func closeTransferHold(t *txn.Txn, system string, it model.Item) error {
+	// The name of a fetch is the record's ID of 16 bytes, followed by the ID of the file's entry. The name of a read consists of the
+	// local keys of the record and of the file.
 	if it.Kind != model.ItemReadFile {
 		return waits.CloseHoldWithCode(t, system, crdt.RecordID([]byte(it.Name[16:])), model.CodeFileUnavailable)
 	}
@@ -319,6 +327,7 @@ func LocateAttachment(tx store.Tx, cfg *model.Config, entry crdt.Key, site crdt.
 // the attachment and its record.
 func locateShared(t *txn.Txn, system string, rule model.CollectionRule, parent, child crdt.RecordID, file entries.File) (at AttachmentLocation, ok bool, err error) {
 	link, _, err := shadow.EntryLinkOf(t.Tx, system, parent, child)
+	// The file cannot be served if its local key is unknown, if it is deleted, or if the last read has lacked it.
 	if err != nil || link.Key == "" || link.Gone || link.MissingMillis != 0 {
 		return at, false, err
 	}
@@ -326,6 +335,7 @@ func locateShared(t *txn.Txn, system string, rule model.CollectionRule, parent, 
 	if _, held, err := waits.LoadHold(t, system, child, rule.Field()); err != nil || held {
 		return at, false, err
 	}
+	// If a user has merged the ticket into another ticket, the file is now in that other ticket, the survivor.
 	id, err := links.SurvivorOf(t, system, parent)
 	if err != nil {
 		return at, false, err
