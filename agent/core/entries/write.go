@@ -22,7 +22,7 @@ import (
 // Throughout, e is a shared entry, c is its local copy, and in is the intent of a write. A correction is a further comment with
 // the edited text, for a system that cannot edit the copy.
 //
-// Terms: An entry link pairs a local entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read,
+// Terms: an entry link pairs a local entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read,
 // and its SharedDigest is a hash of the shared content that the local entry stands for. A link has MissingMillis once a complete
 // read has lacked the entry, and is Gone once the entry counts as deleted. An entry may have two holds: the hold under the field ""
 // concerns the writes of its copy, and the hold under the collection's field concerns a local change. An unconfirmed write is a
