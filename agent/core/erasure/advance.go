@@ -16,6 +16,9 @@ import (
 // This file continues an erasure after the hub has accepted its tombstone. [Advance] publishes the agent's report, requests the
 // purge of the store, and keeps checking the copies: the local records that were linked to the erased record. A copy is open
 // until it is deleted or an operator keeps it. A task is the hold that asks an operator to deal with a copy.
+//
+// The report is a register that tells the other sites how far this agent has come. The purge deletes what the store still has
+// of the record; see [Purge].
 
 // An erasure that waits is checked again after a quarter of the time since its last progress, within these limits. The hub
 // limits apply while it waits for ops or creates, and the task limits while only copies are open. An open copy is read again,
@@ -90,7 +93,8 @@ func (e *erasure) advance(t *txn.Txn) error {
 }
 
 // advanceRecord emits the ops that the erasure of a record needs. waits is true if the erasure must wait for a create, for the
-// erasure of entries, or for the recovery of a table. If reread is set, it also has the open copies read.
+// erasure of entries, or for the recovery of a table. The create is a create of the record whose result is unknown, and which
+// may add another copy. If reread is set, it also queues a read of each open copy.
 func (e *erasure) advanceRecord(t *txn.Txn, reread bool) (waits bool, err error) {
 	creating, err := e.unlinkAll(t)
 	if err != nil {
@@ -112,7 +116,7 @@ func (e *erasure) advanceRecord(t *txn.Txn, reread bool) (waits bool, err error)
 		return false, err
 	}
 	for _, system := range systems {
-		// A table that is recovering its links may still have a row that turns out to be a copy.
+		// A table that is recovering its links after a lost or stale store may still have a row that turns out to be a copy.
 		if recovering, err := links.IsRecovering(t, system); err != nil || recovering && t.PactOf(system) != nil {
 			return true, err
 		}
@@ -130,7 +134,8 @@ func (e *erasure) reread(t *txn.Txn, c *localCopy) error {
 	if err != nil {
 		return err
 	}
-	// The system has given the copy's key to a record that the agent has created since.
+	// The system has given the copy's key to a record that the agent has created since. So the copy is gone, and its key is
+	// released, which means that the key may be shared again.
 	if linked {
 		c.Released = true
 		return e.closeCopy(t, c, model.CopyDeleted)

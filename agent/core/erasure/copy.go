@@ -24,6 +24,11 @@ import (
 // This file keeps track of copies: the local records that were linked to a record when it was erased. A copy is open until it
 // is deleted, or until an operator decides to keep it. A task is the hold that asks the operator for that decision. A copy is
 // not shared or linked again unless it is released, for example because an operator shares it on purpose.
+//
+// Terms: an erasure removes a record's data from the hub and from every agent's store, as when a person asks to be forgotten.
+// An expiry is an erasure that nobody has asked for: it follows automatically, some time after a delete. The purge is the last
+// step of an erasure, and deletes what the store still has of the record. That includes the local keys of closed copies,
+// because a key may be personal data. A closed copy is then known only by the hash of its key.
 
 type localCopy = agentv1.ErasedCopy
 
@@ -84,7 +89,8 @@ func findCopy(t *txn.Txn, system string, key connectors.Key) (*erasure, *localCo
 	return nil, nil, nil
 }
 
-// putCopy adds or replaces a copy. An open copy is read, or gets a task if its system no longer syncs. The caller saves e.
+// putCopy adds or replaces a copy. An open copy is queued for a read, which deletes it or opens its task. If its system no
+// longer syncs, no read is possible, so the copy gets its task at once. The caller saves e.
 func (e *erasure) putCopy(t *txn.Txn, c *localCopy) error {
 	old := e.find(c.System, hashOf(c))
 	e.Copies = append(slices.DeleteFunc(e.Copies, func(c *localCopy) bool { return c == old }), c)
@@ -107,7 +113,8 @@ func (e *erasure) putCopy(t *txn.Txn, c *localCopy) error {
 	return waits.EnqueueNow(t, c.System, itemOf(c))
 }
 
-// closeCopy sets the state of a copy to s, which is CopyDeleted or CopyKept. The next purge removes the copy's local key.
+// closeCopy sets the state of a copy to s, which is CopyDeleted or CopyKept. It asks for another purge, because only an open
+// copy needs its local key.
 func (e *erasure) closeCopy(t *txn.Txn, c *localCopy, s model.CopyState) error {
 	if err := waits.CloseHold(t, c.System, hashOf(c), ""); err != nil {
 		return err
@@ -115,6 +122,9 @@ func (e *erasure) closeCopy(t *txn.Txn, c *localCopy, s model.CopyState) error {
 	if err := e.requirePurge(t.Tx); err != nil {
 		return err
 	}
+	// A copy can be closed twice, as when a kept copy is released later. restoreCopy takes the state with the greater
+	// ClosedMillis as the newer state, so that time must grow even if the clock has not. Linked and Synced describe the link
+	// that the copy had at the erasure, and no longer count once the copy is closed.
 	c.State, c.ClosedMillis, c.Linked, c.Synced = uint32(s), max(t.Now, c.ClosedMillis+1), false, false
 	if err := e.excludeFromNextSync(t, c); err != nil {
 		return err
@@ -122,8 +132,13 @@ func (e *erasure) closeCopy(t *txn.Txn, c *localCopy, s model.CopyState) error {
 	return e.saveChange(t)
 }
 
-// excludeFromNextSync stores a former link for a copy, so that a later sync of the same system does not share the copy if it
-// still exists. That cannot wait for the end of this sync, because the purge removes the copy's key.
+// excludeFromNextSync keeps a copy from being shared if this pact ends, and the user sets up a new pact for the same system. It
+// stores a former link, which is a note for a later pact about the link that a local record once had. The state FormerUnlinked
+// makes that pact treat the copy as if an operator had unlinked it. A deleted or released copy gets no such state, and an
+// expiry excludes nothing.
+//
+// Former links are normally stored when a pact ends. That is too late for a copy, because the purge may have removed its local
+// key by then.
 func (e *erasure) excludeFromNextSync(t *txn.Txn, c *localCopy) error {
 	if c.Key == "" || isExpiry(t, e.tombstones) {
 		return nil
@@ -135,7 +150,8 @@ func (e *erasure) excludeFromNextSync(t *txn.Txn, c *localCopy) error {
 	return pactrows.PutFormer(t.Tx, c.System, connectors.Key(c.Key), f)
 }
 
-// IsCopy reports whether an unlinked local record is known as the copy of an erased record.
+// IsCopy reports whether an unlinked local record is known as the copy of an erased record. It is false for a newer record that
+// has reused the local key of a copy.
 func IsCopy(tx store.Tx, cfg *model.Config, system string, rec *connectors.Record) (bool, error) {
 	t := txn.New(tx, cfg, 0)
 	if _, err := t.LoadIdentity(); err != nil {
@@ -156,6 +172,8 @@ func LoadCopy(t *txn.Txn, system string, key connectors.Key) (*plan.ErasedCopy, 
 
 // describe returns the facts about the copy c for the stages.
 func (e *erasure) describe(t *txn.Txn, c *localCopy) *plan.ErasedCopy {
+	// A tombstone has the value true if its operator has asked to delete the local records too. Only this agent's operator can
+	// ask that for this agent's systems.
 	requested := slices.ContainsFunc(e.tombstones, func(r crdt.Register) bool {
 		v, _ := t.Open(&r.Op)
 		return t.IsOwnAuthor(r.Op.Author) && v.Equal(value.Bool(true))
@@ -169,6 +187,7 @@ func SaveCopy(t *txn.Txn, a plan.SaveCopy) error {
 	if err != nil {
 		return err
 	}
+	// The state is unchanged, so the erasure need not be continued before it is due.
 	if a.Copy.Is(a.State) {
 		return e.save(t.Tx, e.DueMillis)
 	}
@@ -225,6 +244,8 @@ func Release(t *txn.Txn, system string, key connectors.Key) error {
 func Successor(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (_, copyOf crdt.RecordID, err error) {
 	var none crdt.RecordID
 	var e *erasure
+	// Follow the chain of successor IDs. Afterward, next is the first ID that is not erased, and e is the erasure of the ID
+	// before it.
 	next := id
 	for {
 		erased, err := txn.IsErased(t, plan.RegisterKey(rc.Pact, next, ""))
@@ -240,12 +261,20 @@ func Successor(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (_, copyOf crdt.R
 		sum := sha256.Sum256(append([]byte("entente successor 1\x00"), next[:]...))
 		next = crdt.RecordID(sum[:])
 	}
+	// released is the erased record whose copy had this local key, or zero if the key never belonged to a copy. The stage
+	// Identify stops a copy that is not released, so the result matters here only for a released copy.
 	released, err := txn.ErasedRecordOf(t, rc.System, rc.Rec.Key)
 	if err != nil {
 		return none, none, err
 	}
+	// own is the record ID that is derived from the local key.
 	own := t.RecordID(rc.System, rc.Rec.Key)
-	// The local record is the erased record's original, or else nothing shows that it may be shared again.
+	// If id equals own, the erased record was first shared from this very local record, which is therefore a copy. Any other local
+	// record counts as a copy too, unless one of three facts shows that it may be shared:
+	//
+	//   - Its local key has been released.
+	//   - The erasure was an expiry, so nobody has asked for the data to be forgotten.
+	//   - A user has added the local record after the erasure.
 	if id == own || released.IsZero() && !isExpiry(t, e.tombstones) && !e.isNewer(t, rc) {
 		return id, e.key.Record, nil
 	}
@@ -268,12 +297,14 @@ func AddCopy(t *txn.Txn, rc *plan.Context, erased crdt.RecordID) error {
 	return e.saveChange(t)
 }
 
-// isNewer reports whether a user added rc.Rec after the erasure. In a system without times, rc.Rec counts as newer if the
-// erased record had another copy in that system.
+// isNewer reports whether a user added rc.Rec after the erasure. A record that the agent has created for the erased record is
+// never newer, whenever its create took effect.
 func (e *erasure) isNewer(t *txn.Txn, rc *plan.Context) bool {
 	if named, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation); ok && named == e.key.Record {
 		return false
 	}
+	// The system reports no times. If the agent already knows which local record was the copy in this system, it takes rc.Rec,
+	// which has another key, for a new record. If it knows no copy there, rc.Rec may be that copy.
 	if rc.Rec.Created.IsZero() && rc.Rec.Updated.IsZero() {
 		return len(e.copiesIn(rc.System)) > 0
 	}

@@ -10,6 +10,9 @@
 //  5. [Purge] runs while the agent is stopped. It deletes the record's remaining rows in the store, and has the store's files
 //     rewritten.
 //
+// A copy is open until it is deleted or an operator keeps it. An agent's report is a register that tells the other sites whether
+// the agent has purged the record, and whether it has open copies.
+//
 // The package owns the table Erasures.
 //
 // Within agent, it may import store/..., effect, event, intents, links, model, plan, record, txn
@@ -70,6 +73,7 @@ func (e *erasure) first() *crdt.Register { return &e.tombstones[0] }
 
 // saveChange stores e and has Advance continue with it at once.
 func (e *erasure) saveChange(t *txn.Txn) error {
+	// A due time of 0 would mean never, so 1 is the earliest time.
 	const longAgo = 1
 	e.ChangedMillis = t.Now
 	t.WakeAt(t.Now)
@@ -92,14 +96,16 @@ func (e *erasure) save(tx store.Tx, dueMillis int64) error {
 	return table.Erasures.At(keyParts(e.key)...).Put(tx, e.Erasure)
 }
 
-// requirePurge records that the store has gained data of the record. Advance decides when to purge it.
+// requirePurge records that the store has gained data of the record. It withdraws a pending request for a purge, and Advance
+// requests the purge again when the record's ops have left the outbox.
 func (e *erasure) requirePurge(tx store.Tx) error {
 	e.Purged = false
 	_, err := e.purgeRow().Remove(tx)
 	return err
 }
 
-// HandleCommand emits the tombstones of a record and its entries.
+// HandleCommand emits the tombstones of a record and its entries. It refuses to erase crdt.LeaseRecord, which is no user's
+// record, but has the agents' leases.
 func HandleCommand(t *txn.Txn, c event.EraseCommand) error {
 	if p := t.Config.Pacts[c.Record.Pact]; p == nil || !p.MayErase(t.Config.Site, c.Record.Type) || c.Record.Record == crdt.LeaseRecord() {
 		t.AddEffect(effect.Refuse(effect.RefusedEraseDenied, "the sync does not let your side erase the record"))
@@ -110,8 +116,9 @@ func HandleCommand(t *txn.Txn, c event.EraseCommand) error {
 	return err
 }
 
-// emitTombstones erases a record and its entries. v is the value of the record's tombstone. emitted is false if the record
-// already has a tombstone.
+// emitTombstones erases a record and its entries. v is the value of the record's tombstone: a boolean that says whether the
+// operator wants the local records deleted too, or the text of an expiry, which is the automatic erasure of a deleted record.
+// emitted is false if the record already has a tombstone.
 func emitTombstones(t *txn.Txn, key crdt.Key, v value.Value) (emitted bool, err error) {
 	if done, err := HasTombstone(t, key); err != nil || done {
 		return false, err
@@ -193,6 +200,7 @@ func setRegister(t *txn.Txn, key crdt.Key, v value.Value) error {
 	if err != nil || !r.IsZero() && !t.IsOwnAuthor(r.Op.Author) {
 		return err
 	}
+	// A private register, such as a link register, is sealed with the key that only this agent has.
 	open := t.Open
 	if key.Field.IsPrivate() {
 		open = t.LinkKey().Open

@@ -21,6 +21,10 @@ import (
 // erasure, an expiry asks nobody to give up a local copy.
 //
 // If the pact does not sync deletions, a record counts as deleted once it is gone from every system.
+//
+// Terms: to erase a record is to remove its data from the hub and from every agent's store. The purge is the last step of that,
+// and rewrites the store's files. A copy is a local record that was linked to the erased record. It is open while it still has
+// to be deleted, and is not shared again unless it is released.
 
 // minExpiryDays is the least number of days before a record expires, even if the pact keeps less history. It leaves the other
 // sites time to apply the delete.
@@ -32,7 +36,7 @@ const dayMillis = 24 * 60 * 60 * 1000
 var expired = value.Text("expired")
 
 // NoteDeletion schedules the expiry of a record if r, a new version from the feed, is this agent's delete or this agent's
-// report that the record is absent.
+// report that the record is absent, which means that a system no longer returns it.
 func NoteDeletion(t *txn.Txn, r *crdt.Register) error {
 	isDelete := r.Op.Key.Field == crdt.FieldLifecycle && isOwnDelete(t, r)
 	if isDelete || links.ReportsAbsence(t, r) && t.IsOwnAuthor(r.Op.Author) {
@@ -61,6 +65,7 @@ func deletedSince(t *txn.Txn, key crdt.Key) (millis int64, err error) {
 	if len(conflicts) > 0 {
 		return t.Now, err
 	}
+	// The result must not be 0, which means that the record is not deleted.
 	return max(life.Op.Stamp.Millis(), 1), err
 }
 
@@ -78,6 +83,8 @@ func Expire(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, hubMillis int64) erro
 	if p == nil || !f.Complete() {
 		return nil
 	}
+	// before is the start of the day that lies the days of history back. An unknown hub clock makes it negative, so nothing is
+	// due.
 	before := (min(t.Now, hubMillis)/dayMillis - int64(max(p.Limits.HistoryDays, minExpiryDays))) * dayMillis
 	until := wait.OfPact(name, wait.Expired)
 	// If the step's budget runs out, the work continues when the hub acknowledges the tombstones.
@@ -125,12 +132,15 @@ func isExpiry(t *txn.Txn, tombstones []crdt.Register) bool {
 // still syncing stays open, because the delete has yet to be applied to it.
 func settleExpired(t *txn.Txn, c *localCopy, s shadow.State) error {
 	switch {
+	// A detached link is a link whose local record was deleted.
 	case s.IsDetached():
 		c.State, c.ClosedMillis, c.Released = uint32(model.CopyDeleted), t.Now, true
+	// A paused link is restricted, out of scope, or was kept when another site deleted the record.
 	case s.IsPaused():
 		c.State, c.ClosedMillis = uint32(model.CopyKept), t.Now
 		if p := t.PactOf(c.System); p != nil && len(p.Key) > 0 {
-			// The read indexes the kept copy by its natural key.
+			// The read indexes the kept copy by its natural key. A later shared record with that key then finds the copy, as
+			// when a discontinued product returns.
 			return waits.EnqueueNow(t, c.System, itemOf(c))
 		}
 	}

@@ -23,6 +23,9 @@ import (
 
 // This file has the last step of an erasure, the purge, which removes all that the agent's store still has of erased records. A
 // copy is a local record that was linked to an erased record. It is open until it is deleted or an operator keeps it.
+//
+// The task of a copy is the hold that asks an operator to delete or keep the copy. A copy's holds and intent are stored under
+// the hash of its local key, in place of a record ID.
 
 // purgeBatch limits the records or holds that one transaction of a purge changes.
 const purgeBatch = 64
@@ -88,7 +91,8 @@ func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(eras
 	})
 }
 
-// forgetClosedKeys removes the local keys and numbers of the copies that are no longer open, and saves e.
+// forgetClosedKeys removes the local keys and numbers of the copies that are no longer open, and saves e. A key may be personal
+// data, such as an e-mail address, and its hash is enough to recognize the copy.
 func forgetClosedKeys(tx store.Tx, e *erasure) error {
 	for _, c := range e.Copies {
 		if !stateOf(c).IsOpen() {
@@ -121,12 +125,12 @@ func updateEach[T any](db store.Store, items []T, update func(store.Tx, T) error
 	return nil
 }
 
-// scope selects the rows of one pact that a purge deletes.
+// scope selects the rows of one pact that a purge deletes. It has nothing to do with the scope of a binding.
 type scope struct {
 	// records has the erased records, their entries, and the key hashes of their closed copies.
 	//
-	// entries has all erased entries. An erased entry of a record that is not erased keeps its entry link, because the local
-	// entry would otherwise be shared again.
+	// entries has all erased entries. An erased entry of a record that is not erased keeps its entry link, which pairs it with
+	// its local entry, because the local entry would otherwise be shared again.
 	records, entries map[crdt.RecordID]bool
 	// keys has, for each system, the local keys of the copies and the correlation keys of the erased records.
 	keys map[string]map[string]bool
@@ -154,6 +158,7 @@ func (s *scope) add(t *txn.Txn, e *erasure) error {
 		if s.tasks[hashOf(c)] = stateOf(c).IsOpen(); !stateOf(c).IsOpen() {
 			s.records[hashOf(c)] = true
 		}
+		// A local key that is linked again belongs to another record now, whose rows must stay.
 		if _, linked, err := t.RecordByKey(c.System, connectors.Key(c.Key)); err != nil {
 			return err
 		} else if !linked && c.Key != "" && s.keys[c.System] != nil {
@@ -168,7 +173,7 @@ func (s *scope) add(t *txn.Txn, e *erasure) error {
 				return err
 			}
 		}
-		// The order of the systems does not matter.
+		// The loop visits the systems in the random order of a map, which does not affect the result.
 		for _, keys := range s.keys {
 			keys[t.Correlation(p.ViewFor(e.key.Type), e.key.Record)] = true
 		}
@@ -202,7 +207,8 @@ func (s *scope) deleteRows(db store.Store, name crdt.Pact) error {
 	return pactrows.EraseRecords(db, name, s.records, s.keys)
 }
 
-// pruneLog removes all ops from a pact's log that are no longer current, such as the ops of erased records.
+// pruneLog removes all ops from a pact's log that are no longer current, such as the ops of erased records. The log is where
+// the store keeps the ops themselves.
 func pruneLog(db store.Store, name crdt.Pact) error {
 	err := db.Update(func(tx store.Tx) error {
 		f, err := localfeed.GetFeed(tx, name)

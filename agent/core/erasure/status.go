@@ -13,6 +13,10 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file tells how far the erasure of a record has come, at this agent and at the other agents. An erasure removes a
+// record's data from the hub and from every agent's store. An operator asks for it, or else it is an expiry, which follows
+// automatically some time after a delete.
+
 // Report is an agent's statement of how far it has come with one erasure. The zero Report means that the agent has not
 // reported.
 type Report struct {
@@ -35,6 +39,7 @@ func (r Report) value() value.Value {
 func (e *erasure) report() Report {
 	r := Report{Purged: e.Purged, Copies: model.NoCopy}
 	for _, c := range e.Copies {
+		// A less finished state has a greater value.
 		r.Copies = max(r.Copies, stateOf(c))
 	}
 	return r

@@ -22,6 +22,9 @@ import (
 // This file ends the links of an erased record. Each link is replaced by a copy, which remembers the local record until it is
 // deleted or an operator keeps it. Until then, the copy is open. The copies are also published in the link register, so that a
 // lost store can recover them.
+//
+// Terms: a released copy may be shared again. The purge is the last step of an erasure, and deletes what the store still has of
+// the record. An expiry is the automatic erasure of a record that was deleted long ago.
 
 // systemsOf returns the systems for which the store may have rows of a record. Systems without a binding count too, because
 // their rows stay in the store. It returns nil for an entry.
@@ -58,7 +61,8 @@ func (e *erasure) unlinkAll(t *txn.Txn) (creating bool, err error) {
 	return creating, nil
 }
 
-// dropIntent deletes in, which may be nil. The result of a write in flight is then ignored.
+// dropIntent deletes the intent in, which may be nil. The result of a write in flight is then ignored, so the write is taken
+// off the system's count of calls in flight now.
 func dropIntent(t *txn.Txn, system string, in *plan.Intent) error {
 	if in == nil {
 		return nil
@@ -121,11 +125,15 @@ func (e *erasure) unlink(t *txn.Txn, system string) error {
 func (e *erasure) copyOf(t *txn.Txn, system string, sh *shadow.Record, held []model.Hold) (*localCopy, error) {
 	c := newCopy(t, system, sh.Key)
 	c.Number, c.CreatedMillis, c.KeySpace, c.Exempt = sh.Number, sh.Created, sh.KeySpace, sh.Exempt
+	// Linked is true if the local key certainly still names the linked record. That is not so if the local record was deleted
+	// (the link is detached), or if a hold says that another record has taken its key.
 	c.Linked = !sh.State().IsDetached() &&
 		!slices.ContainsFunc(held, func(h model.Hold) bool { return h.Code == model.CodeKeyReused || h.Code == model.CodeReplaced })
 	pending, err := t.PendingEntriesOf(e.key)
 	hasHeldEdit := slices.ContainsFunc(held, func(h model.Hold) bool { return h.Outgoing })
 	hasUnsentEdit := slices.ContainsFunc(pending, func(p *outbox.Entry) bool { return !p.Op.Key.Field.Reserved() })
+	// Synced is true if the local record was syncing, and had no edit that had yet to reach the hub. Reserved fields have the
+	// agent's own registers, and no user's edits.
 	c.Synced = c.Linked && sh.State() == shadow.Synced && !hasHeldEdit && !hasUnsentEdit
 	for _, f := range sh.Fields.All() {
 		c.WroteMillis = max(c.WroteMillis, f.WroteMillis)
@@ -139,7 +147,7 @@ func (e *erasure) linkKey(t *txn.Txn, system string) crdt.Key {
 
 // publishCopies overwrites a system's link register, including its shadow digest, with the list of the system's copies. A
 // rebuilt store learns the copies from that list. Each element is [hash of the key, key, creation time, state, time of closing,
-// released]. The key is empty unless the copy is open.
+// released]. The key is empty unless the copy is open, because a key may be personal data.
 func (e *erasure) publishCopies(t *txn.Txn, system string) error {
 	var all []value.Value
 	for _, c := range e.copiesIn(system) {
@@ -150,6 +158,7 @@ func (e *erasure) publishCopies(t *txn.Txn, system string) error {
 		all = append(all, value.List(
 			value.Bytes(c.KeyHash), value.Text(key), value.Int(c.CreatedMillis), value.Int(int64(state)), value.Int(c.ClosedMillis), value.Bool(c.Released)))
 	}
+	// If the register was never written and there are no copies, there is nothing to overwrite or to publish.
 	if id, err := txn.DesiredID(t, e.linkKey(t, system)); err != nil || id.IsZero() && len(all) == 0 {
 		return err
 	}
@@ -165,6 +174,8 @@ func (e *erasure) restoreCopies(t *txn.Txn, system string) error {
 	}
 	// v is null unless this agent has sealed the register.
 	v, _ := t.LinkKey().Open(&r.Op)
+	// The register has either the ordinary link from before the erasure, or the list that publishCopies has written. A key that
+	// is linked to another record by now is no copy.
 	if key := model.ParseLink(v).Key; key != "" {
 		if _, taken, err := t.RecordByKey(system, key); err != nil || taken {
 			return err

@@ -10,6 +10,9 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file reads conflicts for display and for an operator's decision. The hub stores each conflict as a register of its own,
+// the conflict record, which has the op that lost. A conflict is open until it is resolved.
+
 // Conflict is an edit that lost, together with the current version of its register.
 type Conflict struct {
 	crdt.Conflict
@@ -76,11 +79,13 @@ func DecodeConflict(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err err
 	if c.Current, err = localfeed.Register(tx, key); err != nil {
 		return c, false, err
 	}
+	// The store lists the open conflicts that this site shows.
 	listed, err := localfeed.ListsConflict(tx, r.Op.Key)
 	if err != nil {
 		return c, false, err
 	}
 	c.Key, c.Hidden = r.Op.Key, c.State == crdt.ConflictOpen && !listed
+	// Merge the agent's pending ops into the current version. An op that restores a value has the losing op as its base.
 	pending, err := outbox.Pending(tx, key)
 	for i := range pending {
 		own := crdt.NewRegister(pending[i].Op, crdt.Position{})

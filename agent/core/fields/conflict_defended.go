@@ -9,7 +9,9 @@ import (
 )
 
 // This file stores defended edits. A field's defended edit is the local edit to which the field's conflict policy applies if
-// the edit loses: the newest local edit, or the op that the policy has since emitted in its place. See [plan.DefendedEdit].
+// the edit loses: the newest local edit, or the op that the policy has since emitted in its place. See [plan.DefendedEdit]. For
+// example, under the policy "merge", a local edit of a description loses, and the agent emits the combined text. That op is
+// then the defended edit, because it may lose too.
 
 var defendedEdits = table.Convert(table.DefendedEdits, encodeDefendedEdit, decodeDefendedEdit)
 
@@ -44,7 +46,9 @@ func SetDefended(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field, 
 	return row.Put(t.Tx, *c)
 }
 
-// ReplaceDefendedOp updates the defended edit of the register key after the op from was reissued under the ID to.
+// ReplaceDefendedOp updates the defended edit of the register key after an op was reissued, which means emitted again under a
+// new ID. from is the old ID, and to is the new ID. The old ID may also be among the edit's ancestors, the earlier versions
+// that are kept for a merge.
 func ReplaceDefendedOp(t *txn.Txn, system string, key crdt.Key, from, to crdt.OpID) error {
 	c, err := LoadDefended(t, system, key.Record, key.Field)
 	if err != nil || from.IsZero() {

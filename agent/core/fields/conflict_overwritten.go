@@ -30,7 +30,8 @@ import (
 const (
 	// maxOverwritten is how many overwritten values of one field are kept. Routine values are dropped first.
 	maxOverwritten = 5
-	// overwrittenIncarnation marks the IDs of overwritten values. No agent has that incarnation.
+	// overwrittenIncarnation is the incarnation in the IDs of overwritten values. No agent has that incarnation, so such an ID
+	// can stand in a command in place of an op's ID.
 	overwrittenIncarnation = 1
 )
 
@@ -114,6 +115,7 @@ func KeepOverwritten(t *txn.Txn, rc *plan.Context, o *Overwritten) error {
 		return nil
 	}
 	if drop < 0 && len(all) >= maxOverwritten {
+		// Drop the oldest routine value, or the oldest value if none is routine.
 		drop = max(0, slices.IndexFunc(all, func(old Overwritten) bool { return old.Reason.IsRoutine() }))
 	}
 	if drop >= 0 {
@@ -121,6 +123,7 @@ func KeepOverwritten(t *txn.Txn, rc *plan.Context, o *Overwritten) error {
 			return err
 		}
 	}
+	// The counter of intent IDs also gives overwritten values their unique numbers.
 	t.Self.NextIntent++
 	if err := t.SaveIdentity(); err != nil {
 		return err
@@ -134,6 +137,7 @@ func KeepOverwritten(t *txn.Txn, rc *plan.Context, o *Overwritten) error {
 	})
 	t.AddEffect(effect.Notice{
 		Kind: effect.NoticeOverwritten, System: rc.System, Pact: rc.Pact.Name, Record: o.Record, Field: o.Field, Code: string(o.Reason),
+		// Repeated keeps routine values, and the many values of an initial sync, from filling the log.
 		Repeated: o.Reason.IsRoutine() || o.Reason == shadow.UnsharedInitial,
 	})
 	return o.row().Put(t.Tx, *o)
@@ -173,9 +177,11 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 		return effect.Refuse(effect.RefusedChanged, "the field has been edited since its values were shown"), nil
 	}
 	field, known := p.FieldForRegister(key.Field)
+	// Converted is true if the local value could be converted to the pact's form.
 	if !known || !o.Converted || !field.MayWrite(t.Config.Site) || !t.BindingOf(o.System).Sends(field.Name) {
 		return restoreLocally(t, o, &current)
 	}
+	// The parts of an address or a list that the binding does not map keep their current values.
 	val := plan.WithUnmappedParts(t.BindingOf(o.System), p, key.Field, o.Value, plan.OpenRegister(txn.Keys(t), p, current))
 	if refusal, err := CheckRestoredValue(t, p, key, val); err != nil || refusal.Code != "" {
 		return effect.CommandResult{Refusal: refusal}, err
@@ -197,8 +203,9 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 	return effect.CommandResult{Op: op.ID}, waits.EnqueueInOtherSystems(t, "", p, key.Record)
 }
 
-// restoreLocally restores o in its system without sharing it. It puts o into the shadow as a revert, which is written to the
-// system after the next read. The value then stays until the pact has a newer version than current.
+// restoreLocally restores o in its system without sharing it. It puts o into the shadow, and sets the field's Reverting to a
+// digest of the values that o is to replace. That makes the next read write the shadow's value to the system. The value then
+// stays until the pact has a newer version than current.
 func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (none effect.CommandResult, err error) {
 	sh, err := t.LoadShadow(o.System, o.Record)
 	if err != nil {
@@ -213,6 +220,7 @@ func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (none ef
 	}
 	f := sh.Fields.Get(o.Field)
 	switch {
+	// The field has an unsubscribe, such as an opt-out from e-mail, which only a new opt-in may replace.
 	case txn.Prevails(t, current):
 		return effect.Refuse(effect.RefusedUnsubscribed, "the person has unsubscribed; only a new opt-in in one of the systems subscribes again"), nil
 	case writing || f.Reverting != "" || f.Version.ID != current.Op.ID():
@@ -221,6 +229,8 @@ func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (none ef
 	local := f.Observed.Tuple()
 	next := shadow.Field{Version: f.Version, Reverting: local.Digest(), Unshared: o.Reason}
 	local.SetAll(o.Locals)
+	// Unshared is the reason why the shadow's value is not shared. With UnsharedWith, o has only local fields that are written
+	// along with the mapped field, so the mapped value keeps its own reason.
 	if next.Observed = shadow.ValuesOf(local); o.Reason == shadow.UnsharedWith {
 		next.Unshared = f.Unshared
 	}

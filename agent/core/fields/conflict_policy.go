@@ -14,7 +14,8 @@ import (
 )
 
 // This file has a record read again when one of the agent's edits has lost a conflict. The stages then apply the field's
-// conflict policy, with the facts from [LoadLost].
+// conflict policy, with the facts from [LoadLost]. The policy is "newest" by default, which keeps the winner. Other policies
+// merge the two values, or ask an operator. A conflict record is the register in which the hub keeps a losing op.
 
 // ReceiveConflict handles a conflict record from the feed. If the losing edit is this agent's, it enqueues
 // the affected record. It hides the conflicts from before this site joined.
@@ -28,6 +29,7 @@ func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
 		// The conflict concerns only the sites that were members before this site joined.
 		return localfeed.HideConflict(t.Tx, r.Op.Key)
 	}
+	// Only the losing agent applies a policy, and only to the fields of a record, not to its entries.
 	if r.Op.Key.Type != p.Record || !t.IsOwnAuthor(c.Loser.Author) {
 		return nil
 	}
@@ -64,8 +66,8 @@ func closeConflictHolds(t *txn.Txn, loser *crdt.Op) error {
 	return nil
 }
 
-// WakeAwaitingRecord is called when the op in e is acknowledged, covered or dropped. It enqueues the op's record if [AwaitHub]
-// has made the record wait for the op.
+// WakeAwaitingRecord is called when the op in e is acknowledged by the hub, is covered (the feed's cursor has passed it), or is
+// dropped from the outbox. It enqueues the op's record if [AwaitHub] has made the record wait for the op.
 func WakeAwaitingRecord(t *txn.Txn, e *outbox.Entry) error {
 	if !e.Awaited {
 		return nil
@@ -93,7 +95,7 @@ func LoadLost(t *txn.Txn, p *pact.Pact, key crdt.Key) (lost []plan.Conflict, err
 	return lost, nil
 }
 
-// AwaitHub marks op in the outbox, so that key's record is read again when the hub has decided on op; see [plan.AwaitHub]. It
+// AwaitHub flags op in the outbox, so that key's record is read again when the hub has decided on op; see [plan.AwaitHub]. It
 // does nothing if op has already left the outbox.
 func AwaitHub(t *txn.Txn, key crdt.Key, op crdt.OpID) error {
 	pending, err := t.PendingEntriesOf(key)

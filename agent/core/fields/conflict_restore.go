@@ -68,12 +68,14 @@ func CheckRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, v value.Value) (
 	if err != nil {
 		return effect.Refusal{}, err
 	}
+	// The field has an unsubscribe, such as an opt-out from e-mail, and v is an opt-in. Only a user may choose that value.
 	if txn.Prevails(t, &current) && plan.RankOf(p, key, v) == plan.RankYields {
 		return refuse(effect.RefusedUnsubscribed, "the person has unsubscribed; only a new opt-in in one of the systems subscribes again")
 	}
 	if err := pact.CheckRegister(field, key, v); err != nil {
 		return refuse(pact.ReasonValue, "the sync no longer allows the value")
 	}
+	// The value must also be fit to be encrypted and sent.
 	if problem := t.CheckSeal(key, v, false); problem != nil {
 		return refuse(problem.Code, problem.Message)
 	}

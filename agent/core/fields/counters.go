@@ -28,9 +28,9 @@ func CounterTotal(tx store.Tx, cfg *model.Config, p *pact.Pact, id crdt.RecordID
 	return c.Sum, problem == nil && !c.Newest.IsZero(), nil
 }
 
-// MoveToOwnShare converts old, a refused op on the share of an earlier incarnation, to an op that adds the same delta to the
-// share of the current incarnation. For example, if old would have raised its share from 10 to 13, the new op raises the
-// current share by 3.
+// MoveToOwnShare converts the op old, which the hub has refused and which belongs to the share of an earlier incarnation, to an
+// op that adds the same delta to the share of the current incarnation. For example, if old would have raised its share from 10
+// to 13, the new op raises the current share by 3.
 //
 // The returned op has no value yet, and sum is the value to seal into it. ok is false if a share cannot be decrypted.
 func MoveToOwnShare(t *txn.Txn, old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op crdt.Op, sum value.Value, ok bool, err error) {
@@ -44,6 +44,8 @@ func MoveToOwnShare(t *txn.Txn, old crdt.Op, counter crdt.Field, stamp crdt.Stam
 	if err != nil {
 		return op, sum, false, err
 	}
+	// The amounts are the current incarnation's share, the value of the refused op, and the present value of the earlier share.
+	// The difference of the last two is the delta. An unwritten share counts as 0.
 	var amounts [3]int64
 	for i, share := range []*crdt.Op{&ownShare.Op, &old, &current.Op} {
 		v, unreadable := t.Open(share)
@@ -53,6 +55,7 @@ func MoveToOwnShare(t *txn.Txn, old crdt.Op, counter crdt.Field, stamp crdt.Stam
 		amounts[i] = v.AsInt()
 	}
 	version, err := t.ShadowVersionOf(&ownShare)
+	// The new op must replace the share's present version, so its stamp must be greater.
 	op.Base, op.Stamp = version.Base(), max(stamp, ownShare.Op.Stamp+1)
 	return op, value.Int(amounts[0] + amounts[1] - amounts[2]), true, err
 }

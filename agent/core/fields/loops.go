@@ -10,7 +10,9 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// This file stores the counts of the loop detector, which stops a field that keeps bouncing between systems; see [plan.Loop].
+// This file stores the counts of the loop detector, which stops a field that keeps bouncing between systems; see [plan.Loop]. A
+// field's count is the number of consecutive writes to which the system has quickly reacted with another edit, as an automation
+// does.
 
 // LoadLoops returns the counts of the loop detector for the fields of a record.
 func LoadLoops(t *txn.Txn, system string, id crdt.RecordID) (loops map[crdt.Field]*plan.Loop, err error) {

@@ -7,8 +7,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// ReplaceVersion replaces the version from of the register key by the version to, in all shadows, defended edits and intents.
-// It is needed when an op is reissued or dropped. If to is zero, the shadows count as outdated, so the field is written again.
+// ReplaceVersion replaces one version of the register key (from) by another version (to), in all shadows, intents and defended
+// edits. A defended edit is the local edit to which a field's conflict policy applies. The call is needed when an op is
+// dropped, or is emitted again under a new ID. If the new version is zero, the shadows count as outdated, so the field is
+// written again.
 func ReplaceVersion(t *txn.Txn, key crdt.Key, from crdt.OpID, to shadow.Version) error {
 	for _, system := range t.SystemsForKey(key) {
 		sh, err := t.LoadShadow(system, key.Record)

@@ -21,6 +21,10 @@ import (
 // This file handles a linked record that its system no longer returns, such as a ticket that was deleted, moved, hidden or
 // merged. The agent reports that in the record's absence register for the system ([ReportAbsent]). Every other system that
 // syncs the record then gets a hold, which tells its operator that edits no longer reach the ticket ([UpdateAbsenceHold]).
+//
+// Terms: the original is the ticket that was shared, and a copy is a ticket that an agent has created for it. A survivor is the
+// ticket into which a user has merged another ticket. A system's crdt.UnsharedField is a register that is true while the system
+// no longer shares its original.
 
 // decodeAbsence returns the content of the absence register r. absent is false if r is unwritten, null or unreadable.
 func decodeAbsence(t *txn.Txn, r *crdt.Register) (a model.Absence, absent bool) {
@@ -100,6 +104,7 @@ func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field
 		return err
 	}
 	if site == t.Config.Site && remoteSystem == system {
+		// The system's own register may name a merge that a lost store has forgotten.
 		return restoreMerge(t, system, &r)
 	}
 	sh, err := t.LoadShadow(system, id)
@@ -107,6 +112,7 @@ func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field
 		return err
 	}
 	a, absent := decodeAbsence(t, &r)
+	// CheckFeedOp returns a reason if the pact does not allow the op, and such a report does not count.
 	if !absent || p.CheckFeedOp(&r.Op) != "" || !isSynced(sh) {
 		return waits.CloseHold(t, system, id, f)
 	}
@@ -117,6 +123,8 @@ func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field
 		h.Code, h.Quiet = model.CodeMissingElsewhere, true
 		h.Message = where + " was moved out of the synced records; edits and comments made here do not reach it until it is back"
 	case !a.Merged:
+		// With NotesEnds, the ticket gets a note that tells its users, so no operator need be alerted. Denied means that the
+		// other side's account may not read its ticket, and that still alerts.
 		h.Code, h.Quiet = model.CodeMissingElsewhere, t.Config.Systems[system].NotesEnds && !a.Denied
 		h.Message = where + " was moved, hidden or deleted; edits and comments made here do not reach it until it is back"
 	case a.Survivor.IsZero():
@@ -186,7 +194,9 @@ func ReceiveRenewal(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Regist
 	if err != nil {
 		return err
 	}
-	// Only the side on which a ticket began can ask for a new copy. A move between two projects is no such request.
+	// Only the side on which a ticket began can ask for a new copy. So the renewal is ignored if it is not from the site that
+	// shared the record, or if this system has the original, whose local key gives the record ID. It is also ignored if it is
+	// from this system or from a peer, which is another project of the same binding. A move between two projects is no request.
 	isOwn := func(name string) bool { return key.Field == crdt.UnsharedField(t.Config.Site, name) }
 	isFromThisAccount := isOwn(system) || slices.ContainsFunc(sys.Peers, isOwn)
 	if life.Author.Site != r.Op.Author.Site || sh.ID == t.RecordID(system, sh.Key) || isFromThisAccount {
@@ -284,8 +294,10 @@ func hasEndedIn(t *txn.Txn, p *pact.Pact, key crdt.Key, site crdt.Site, system s
 	}
 	unshared, _ := txn.ReadableValue(t, p, &mark)
 	a, absent := decodeAbsence(t, &absence)
+	// An ending says that the copy still exists, but was closed for good or unlinked.
 	_, ended := model.ParseEnding(t.Open(&absence.Op))
-	// A copy that the account may not read may still be in place, and a copy with a survivor still gets comments there.
+	// A copy that the account may not read may still be in place, and a copy with a survivor still gets comments there. A null
+	// link register means that the copy is out of scope.
 	isGone := absent && !a.Denied && a.Survivor.IsZero()
 	return ended || unshared.AsBool() || model.IsNullLink(txn.Keys(t), &link) || isGone, nil
 }

@@ -23,7 +23,8 @@ import (
 // original is the ticket that was shared, and the copy is the ticket that the agent created for it. [LoadAdoption] starts from
 // a local record, and [LoadAdoptable] from a shared record.
 //
-// A former link has one of two sources:
+// A former link is what the agent knows of such an earlier link. A sync, in this file, is one pact from its start to its end. A
+// former link has one of two sources:
 //
 //   - An earlier sync or an import has stored the link under the system's lineage. The lineage identifies where a system's
 //     records are and whom they sync with, whatever the sync is named.
@@ -33,6 +34,10 @@ import (
 //     adopted.
 //
 // A sync with a partner loses no link in a restore, because the partner reseeds the hub.
+//
+// A restore, in this file, means that the agent's store was lost or put back from a backup. The lineage of a sync "is alone"
+// while the sync has no other side yet. A former link's state says how it ended: FormerSynced while syncing, FormerExcluded
+// while restricted or out of scope, FormerPaused after a delete, FormerUnlinked by an operator, and FormerLost by a restore.
 
 // sameType returns all of the agent's systems that sync the same record type in the same pact as system, including system
 // itself.
@@ -59,10 +64,13 @@ func FormerLink(t *txn.Txn, system string, key connectors.Key) (none shadow.Form
 	}
 	f, err := storedFormer(t, system, key)
 	switch {
+	// The stored link is the answer as it is, unless both sides are this site's systems and there is no key. An operator's
+	// unlink always stands.
 	case err != nil, !isKeylessWithinSite(p, lineage), f.State == shadow.FormerUnlinked:
 		return f, err
 	case f.State != shadow.FormerNone:
 		return withOtherSide(t, system, f)
+	// The store was never lost or restored, so no link can have been lost.
 	case !t.Self.IsRecovered():
 		return none, nil
 	}
@@ -118,6 +126,7 @@ func withOtherSide(t *txn.Txn, system string, f shadow.Former) (result shadow.Fo
 		case err != nil:
 			return result, err
 		case !known, other == system:
+		// The local record is itself a copy, or its copy was neither deleted nor unlinked.
 		case f.Copy, theirs.State == shadow.FormerSynced, theirs.State == shadow.FormerExcluded, theirs.State == shadow.FormerNone:
 			return f, nil
 		default:
@@ -142,6 +151,8 @@ func LoadAdoption(t *txn.Txn, rc *plan.Context, facts *plan.LocalFacts) error {
 		facts.Adoption, facts.Undecided = f, rc.Sys.Lineage.IsAlone()
 		return nil
 	}
+	// started is the start of this run of the agent, on the system's clock and with a margin for that clock's error. A record
+	// that was created later cannot have lost its link in a restore.
 	started := time.UnixMilli(plan.IncarnationMillis(t.Self.Incarnation)).Add(rc.ClockAhead + plan.MinClockCorrection)
 	if !isKeylessWithinSite(rc.Pact, rc.Sys.Lineage) || !t.Self.IsRecovered() || rc.Rec.Created.After(started) {
 		return nil
@@ -169,9 +180,11 @@ func loadLostCopy(t *txn.Txn, rc *plan.Context, facts *plan.LocalFacts) (err err
 		return err
 	}
 	indexed, _, err := shadow.NaturalIDOfUnlinked(t.Tx, rc.System, rc.Rec.Key)
+	// Once the first listing has been read, only a copy that it has indexed under this ID counts as lost.
 	if err != nil || !facts.Undecided && indexed != named {
 		return err
 	}
+	// If the record has a link register, its link is not lost.
 	link, err := Register(t, rc.System, named)
 	if link.IsZero() {
 		facts.Adoption = shadow.Former{Record: named, State: shadow.FormerLost, Copy: true, Exempt: true, EndedMillis: t.Now}
@@ -299,9 +312,12 @@ func findLostCopy(t *txn.Txn, rc *plan.Context, life *crdt.Register) (connectors
 }
 
 // loadFormerRow is LoadAdoptable for a row. With a primary key, only a row that was shared during a first load can have a
-// former link. A row that was inserted later has merely reused the key.
+// former link. The first load is the sharing of the rows that a table had before the sync began. A row that was inserted later
+// has merely reused the key.
 func loadFormerRow(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *plan.SharedFacts) error {
 	loads, err := earlier(t, rc.System, &announcement{})
+	// A system announces the start and the end of its first load in one register. The row may be part of the load if the load
+	// is still running, if the feed has not delivered the announcement, or if the row precedes the end in the feed.
 	mayBePartOfLoad := func(a announcement) bool {
 		sharedBeforeEnd := life.Origin.Epoch == a.origin.Epoch && life.Origin.Offset < a.origin.Offset
 		return a.loading || a.origin.IsZero() || sharedBeforeEnd
@@ -319,7 +335,8 @@ func loadFormerRow(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *pla
 	return err
 }
 
-// FinishAdoption indexes a newly linked follower. For any other record, it enqueues the former copies that have waited for the
+// FinishAdoption indexes a newly linked follower under the record that it follows. A follower is a further ticket that only
+// receives that record's status and comments. For any other record, it enqueues the former copies that have waited for the
 // shared record. See [plan.FinishAdoption].
 func FinishAdoption(t *txn.Txn, system string, sh *shadow.Record) error {
 	if sh.IsFollower() {

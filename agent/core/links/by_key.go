@@ -22,11 +22,14 @@ import (
 // Instead the table publishes a single table link, in [crdt.TableRecord], which stands for all its implied links. Any other row
 // gets a link register as usual.
 //
-// A natural ID is the record ID that is derived from the values of a key.
+// A natural ID is the record ID that is derived from the values of a key. A system's OnInitialSync is its policy for a field
+// that already has different values on both sides.
 
 // mayImplyLinks reports whether a system leaves out the links that follow from its records' keys.
 func mayImplyLinks(t *txn.Txn, system string) bool {
 	sys, p := t.Config.Systems[system], t.PactOf(system)
+	// Only a table that keeps a position can restore implied links after a lost store. A merge of two shared records links a
+	// row to a record whose ID does not follow from the row's key.
 	if !t.KeepsPosition(system) || len(p.Key) == 0 || p.EverAllowedMerges() {
 		return false
 	}
@@ -35,7 +38,8 @@ func mayImplyLinks(t *txn.Txn, system string) bool {
 	return p.PrimaryKey || createsAll(&sys) && newestWins
 }
 
-// createsAll reports whether a system is meant to have every record of its type.
+// createsAll reports whether a system is meant to have every record of its type. An Intake would select only some of the shared
+// records.
 func createsAll(sys *model.System) bool { return sys.Intake == nil && sys.Creates() }
 
 // ImpliedKey returns the local key that follows from a shared record's key, or "" if the record cannot have an implied link.
@@ -117,6 +121,8 @@ func WasKeyUsedBefore(t *txn.Txn, rc *plan.Context) (bool, error) {
 		if err != nil {
 			return false, err
 		}
+		// Either another shared record had the key, or this record's lifecycle has a base, and so was written again after the
+		// record was first shared.
 		if !life.IsZero() && (id != rc.Shadow.ID || life.Op.Base != crdt.Base{}) {
 			return true, nil
 		}
@@ -126,6 +132,7 @@ func WasKeyUsedBefore(t *txn.Txn, rc *plan.Context) (bool, error) {
 
 // firstIDs returns the IDs that the first shared record with a key may have. For a natural key, that is the natural ID. For a
 // primary key, the ID depends on the table that shared the row, so there is an ID for each table that has announced its rows.
+// Every such table has a crdt.LoadField in the pseudo-record crdt.LeaseRecord.
 func firstIDs(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) (ids []crdt.RecordID, err error) {
 	if !p.PrimaryKey {
 		return []crdt.RecordID{natural}, nil
@@ -141,6 +148,7 @@ func firstIDs(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) (ids []crdt.Recor
 
 // isImplied reports whether the link sh is implied, and so needs no link register.
 func isImplied(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
+	// A key cannot show that a link is exempt from the binding's match, only follows another record, or has stopped syncing.
 	if sh.Exempt || sh.IsFollower() || sh.State().IsPaused() {
 		return false, nil
 	}
@@ -177,6 +185,7 @@ func EmitIfMissing(t *txn.Txn, system string, sh *shadow.Record) error {
 // may be a newer row with the same key.
 func FormerRecord(t *txn.Txn, rc *plan.Context) (none crdt.RecordID, certain bool, err error) {
 	st, err := waits.LoadSystemState(t.Tx, rc.System)
+	// RecoveryMillis is 0 unless the table is recovering its links.
 	if err != nil || st.RecoveryMillis == 0 || !st.ImpliesLinks {
 		return none, false, err
 	}
@@ -192,6 +201,8 @@ func FormerRecord(t *txn.Txn, rc *plan.Context) (none crdt.RecordID, certain boo
 		return none, false, err
 	}
 	for _, id := range ids {
+		// With a link register, the link was not implied. With this agent's report of an erasure, the agent had already dealt
+		// with the row before the store was lost.
 		handled, err := localfeed.FieldsOf(t.Tx, plan.RegisterKey(rc.Pact, id, ""), func(f crdt.Field) bool {
 			return f == crdt.LinkField(t.Config.Site, rc.System) || f == crdt.ErasureReportField(t.Config.Site, t.Config.Agent)
 		})
@@ -202,6 +213,7 @@ func FormerRecord(t *txn.Txn, rc *plan.Context) (none crdt.RecordID, certain boo
 			continue
 		}
 		if erased, err := txn.IsErased(t, plan.RegisterKey(rc.Pact, id, "")); err != nil || erased {
+			// Unchanged means that the row is still as it was at the table's position.
 			return id, rc.Rec.Unchanged, err
 		}
 		if renamed, err := isRenamed(t, rc, id); err != nil || renamed {

@@ -20,8 +20,8 @@
 //
 // An existing record is a record that a system had before the sync began. Another site may already have a copy of it.
 //
-// Before a system shares its existing records, it announces them in its crdt.LoadField. The order in which the hub accepts
-// these announcements decides which system goes first, so two systems do not share their existing records at once.
+// Before a system shares its existing records, it announces them in a register, its crdt.LoadField. The order in which the hub
+// accepts these announcements decides which system goes first, so two systems do not share their existing records at once.
 //
 //   - With a primary key, a later table reads its rows only after the first table has shared all of its rows. It then links the
 //     rows that are equal. A table also waits for the tables that it refers to.

@@ -18,7 +18,17 @@ import (
 
 // This file keeps track of existing records: the records that a system had before the sync began. The other side may already
 // have copies of them, so they may have to wait for the decision whether they are copied or linked. [IsExisting] recognizes
-// such a record, and [AwaitDecision] puts it on a waiting list. A system has one list for each model.ExistingKind.
+// such a record, and [AwaitDecision] puts it on a waiting list. A system has one list for each model.ExistingKind:
+//
+//   - ExistingWaiting: local records that are shared after the decision.
+//   - ExistingReleased: local records whose wait has ended, and that are queued to be shared or linked.
+//   - ExistingIndexed: local records that are indexed for linking, and are shared if no shared record matches them.
+//   - ExistingPassive: local records that are too old to be shared, but may be linked.
+//   - ExistingIncoming: shared records that are linked or created after the decision.
+//   - ExistingUnmatched: shared records that are held, because they may have a local copy.
+//
+// A system's first load is the sharing of its existing records. The system announces the start and the end of that load to the
+// other sites. With backfill_before, a binding leaves out the records that were last changed before that date.
 
 const (
 	// maxWakeups limits the records that one step enqueues.
@@ -49,7 +59,8 @@ func Undecided(t *txn.Txn, system string, n int) (ids []crdt.RecordID, err error
 	return ids, nil
 }
 
-// state is a system's stored progress with its existing records.
+// state is a system's stored progress with its existing records. Its field Listed counts the records on all waiting lists, so
+// that empty lists need no lookup.
 type state = agentv1.ExistingRecords
 
 func loadExisting(t *txn.Txn, system string) (*state, error) {
@@ -92,6 +103,8 @@ func latestUpdate(rc *plan.Context) int64 {
 // linked.
 func ForgetExisting(t *txn.Txn, system string, key connectors.Key) error {
 	st, err := loadExisting(t, system)
+	// The index is in use only if the system has chosen to link. With a key, the same rows are the index by natural key, and
+	// must stay.
 	if err == nil && phaseOf(st).Links() && len(t.PactOf(system).Key) == 0 {
 		_, _, err = shadow.DropUnlinked(t.Tx, system, key)
 	}
@@ -119,7 +132,7 @@ func has(t *txn.Txn, system string, kinds ...model.ExistingKind) (bool, error) {
 }
 
 // wake takes up to maxWakeups records from the waiting lists of the given kinds, and enqueues them. done is true if the lists
-// are empty now. Otherwise wake asks for another step.
+// are empty now. Otherwise wake asks for another step, in which the caller continues.
 func wake(t *txn.Txn, system string, kinds ...model.ExistingKind) (done bool, err error) {
 	left := maxWakeups
 	for _, k := range kinds {
@@ -202,6 +215,7 @@ func IsExisting(t *txn.Txn, rc *plan.Context) (bool, error) {
 	switch {
 	case rc.Sys.Manual: // Records are shared only on request, so no record counts as existing.
 	case rc.Sys.PredatesBackfill(rc.Rec):
+		// The record is older than backfill_before, so it counts only if a backfill is sharing it.
 		return rc.Backfill, nil
 	case times.ConnectedMillis == 0:
 		// The store replaces a lost store, so only the system's announcement shows whether its first load is still running.
@@ -210,8 +224,10 @@ func IsExisting(t *txn.Txn, rc *plan.Context) (bool, error) {
 	case rc.Sys.BackfillBefore.After(time.UnixMilli(times.ConnectedMillis).Add(-recentBackfill)):
 		// The binding is meant to share only new records.
 	case rc.Pact.PrimaryKey || rc.Rec.Created.IsZero() || rc.Rec.Updated.IsZero():
+		// The record's times are missing or are not used, so every record of the system's first listing counts as existing.
 		return !st.InitialScanDone, nil
 	default:
+		// A record that has not changed since the sync began is an existing record.
 		return latestUpdate(rc) < times.BeforeMillis, nil
 	}
 	return false, nil
@@ -235,6 +251,6 @@ func AwaitDecision(t *txn.Txn, system string, k model.ExistingKind, it model.Ite
 	if err := list(t, system, k, it); err != nil || !slices.Contains(parkedKinds, k) {
 		return err
 	}
-	// Parked makes AdvanceExisting enqueue the record after the decision.
+	// Parked says that some records wait to be enqueued, which AdvanceExisting does after the decision.
 	return update(t, system, func(st *state) { st.Parked = true })
 }

@@ -19,6 +19,10 @@ import (
 // This file decides which system shares its existing records first: the records that it had before the sync began. Sharing them
 // is the system's first load. Each system announces its first load in a register, and the announcement that reaches the hub
 // first wins. A table with a primary key reads no row until its turn has come; see [MayRead] and advanceTable.
+//
+// The announcements are registers of crdt.LeaseRecord, a pseudo-record that belongs to no user. A table has its turn when it is
+// in model.PhaseFirst. Tables form a cycle if their foreign keys lead from each of them to the others. A record type precedes
+// another type if no chain of references leads back, so it is outside that type's cycle.
 
 const (
 	// maxTurnWait limits how long a table waits for another site or table that makes no progress. Rows that two
@@ -39,7 +43,8 @@ type announcement struct {
 	stamp  crdt.Stamp
 	// loading is true until the system has finished its first load.
 	loading bool
-	// choice is the system's OnInitialSync for a primary key, and otherwise its OnExisting.
+	// choice is a setting that the other side may follow. With a primary key it is OnInitialSync, which says whose values win
+	// if two rows differ. Otherwise it is OnExisting, which says whether existing records are copied or linked.
 	choice string
 	// linkBy lists the fields by which the system's binding links existing records.
 	linkBy []string
@@ -76,8 +81,9 @@ func ownAnnouncement(t *txn.Txn, system string) (announcement, error) {
 	return readAnnouncement(t, loadKey(t, system))
 }
 
-// earlier returns the announcements of the other systems that go before the announcement own. If both systems are still
-// loading, the order in the feed decides. Any other announcement counts as earlier, so a zero own selects all announcements.
+// earlier returns the announcements of the other systems that go before own, the system's own announcement. If both systems are
+// still loading, the order in the feed decides. Any other announcement counts as earlier, so a zero announcement as the
+// argument selects all announcements.
 func earlier(t *txn.Txn, system string, own *announcement) (all []announcement, err error) {
 	key := loadKey(t, system)
 	names, err := localfeed.FieldsOf(t.Tx, key, func(f crdt.Field) bool {
@@ -163,6 +169,7 @@ func finishIfShared(t *txn.Txn, system string) (finished bool, err error) {
 	if scanned, err := pollInitialScan(t, system); err != nil || !scanned {
 		return false, err
 	}
+	// These are the waiting lists of the local records that have yet to be shared or linked.
 	if open, err := has(t, system, model.ExistingWaiting, model.ExistingReleased, model.ExistingIndexed); err != nil || open {
 		return false, err
 	}
@@ -175,13 +182,14 @@ func finishIfShared(t *txn.Txn, system string) (finished bool, err error) {
 			return false, err
 		}
 	}
-	// Another step lets the tables go on that refer to this table.
+	// Ask for another step, in which the tables that refer to this table can go on.
 	t.WakeAt(t.Now)
 	return true, update(t, system, func(st *state) { st.Finished = true })
 }
 
-// MayRead reports whether a system may process its records. A table must first have its links restored. A system with a primary
-// key must also wait for its turn. Any other system may always read.
+// MayRead reports whether a system may process its records. A table must first have its links restored. That is needed after a
+// lost or stale store, and is done when the table's generation equals the agent's. A system with a primary key must also wait
+// for its turn. Any other system may always read.
 func MayRead(t *txn.Txn, system string) (bool, error) {
 	if t.Config.Systems[system].Capabilities.Table {
 		if st, err := waits.LoadSystemState(t.Tx, system); err != nil || st.Generation != t.Self.Generation {
@@ -212,6 +220,8 @@ func advanceTable(t *txn.Txn, system string, st *state) error {
 		return err
 	}
 	since, offset := st.GetWaitingMillis(), uint64(feed.Offset)
+	// The wait starts anew if it has not begun, if the clock was set back, or if the feed has grown enough to show a running
+	// load.
 	if since == 0 || since > t.Now || offset >= st.GetWaitingOffset()+minLoadProgress {
 		since = t.Now
 		if err := update(t, system, func(st *state) { st.WaitingMillis, st.WaitingOffset = since, offset }); err != nil {
@@ -224,7 +234,7 @@ func advanceTable(t *txn.Txn, system string, st *state) error {
 			return err
 		}
 	}
-	// Another step lets the other tables of this table's cycle go on.
+	// Ask for another step, in which the other tables of this table's cycle can go on.
 	t.WakeAt(t.Now)
 	return update(t, system, func(st *state) { st.Phase = string(model.PhaseFirst) })
 }

@@ -27,10 +27,17 @@ import (
 //   - To link, it indexes its own tickets by number or by chosen fields (PhaseIndexing), matches the shared tickets with them
 //     (PhaseMatching), and then shares its tickets that have found no match (PhaseLinked).
 //
-// A record is parked while it is on a waiting list for one of these steps.
+// A record is parked while it is on a waiting list for one of these steps. The lists of local records are ExistingWaiting (shared
+// after the decision), ExistingReleased (queued to be shared or linked), ExistingIndexed (shared unless it is linked first) and
+// ExistingPassive (too old to be shared). The lists of shared records are ExistingIncoming (linked or created after the decision)
+// and ExistingUnmatched (held, because it may have a local copy).
+//
+// An announcement is a register in which a system says that it is sharing its existing records, which is called its load, or has
+// finished. A system is in PhaseUnknown until the hub has ordered its announcement. A guarded system is a system to which this
+// file applies. With backfill_before, a binding leaves out the records that were last changed before that date.
 
-// isMarked reports whether the site that shared a record has marked it as older than the sync. An unreadable mark counts too.
-// life is the record's lifecycle register.
+// isMarked reports whether the site that shared a record has flagged it as older than the sync, in a crdt.BackfillField. An
+// unreadable flag counts too. life is the record's lifecycle register.
 func isMarked(t *txn.Txn, life *crdt.Register) (bool, error) {
 	r, err := t.DesiredRegister(life.Op.Key.Sibling(crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
 	if err != nil || r.IsZero() {
@@ -47,6 +54,7 @@ func NoteUnread(t *txn.Txn, system string, item connectors.Item) error {
 	if !isGuarded(t, system) || sys.Manual {
 		return nil
 	}
+	// The listing shows that the record is out of scope, so its age is not the only reason.
 	if sys.Excludes != nil && sys.Excludes(item.Summary.Fields) {
 		return ForgetExisting(t, system, item.Key)
 	}
@@ -54,7 +62,7 @@ func NoteUnread(t *txn.Txn, system string, item connectors.Item) error {
 		return err
 	}
 	if times, err := intents.LoadBackfillTimes(t, system); err != nil || times.ConnectedMillis == 0 {
-		// The store replaces a lost store, which had the decision.
+		// The store replaces a lost store, and the decision was made before that loss.
 		return err
 	}
 	return list(t, system, model.ExistingPassive, model.KeyItem(item.Key))
@@ -162,6 +170,7 @@ func decide(t *txn.Txn, system string, st *state) error {
 		}
 		return enter(t, system, model.PhaseLater)
 	}
+	// No record waits, so no decision is needed yet.
 	if !st.Parked {
 		return nil
 	}
@@ -277,7 +286,8 @@ func advanceIndexing(t *txn.Txn, system string) error {
 }
 
 // advanceMatching enqueues the existing records of the other systems, to be matched with the indexed local records. The system
-// enters PhaseLinked when the earlier systems have finished their loads, and no shared record is untried or held as unmatched.
+// enters PhaseLinked when the earlier systems have finished their loads, and every queued shared record has been tried once,
+// and no shared record is held as unmatched.
 func advanceMatching(t *txn.Txn, system string) error {
 	if done, err := wake(t, system, model.ExistingIncoming); err != nil || !done {
 		return err
@@ -374,7 +384,7 @@ func Announce(t *txn.Txn, system string) error {
 // CopyExisting decides that the existing records of a system are copied.
 func CopyExisting(t *txn.Txn, system string) error { return enter(t, system, model.PhaseCopy) }
 
-// IndexExisting indexes an existing local record for linking.
+// IndexExisting indexes an existing local record under its localDigest, so that a shared record with the same digest finds it.
 func IndexExisting(t *txn.Txn, rc *plan.Context) error {
 	st, err := loadExisting(t, rc.System)
 	if digest, ok := localDigest(t, rc, st.GetLinkBy()); err == nil && ok {

@@ -13,16 +13,17 @@ import (
 // A follower is a further local ticket that receives the status and comments of a shared record, and sends nothing. For
 // example, several customers' tickets may follow one bug.
 //
-// A follower is linked to a placeholder record, which has no lifecycle and so is created nowhere. It has a link register, a
-// shadow, holds and intents like any linked record. Only its values come from elsewhere: from the record that it follows.
+// A follower is linked to a placeholder record, which has no lifecycle register and so is created nowhere. It has a link
+// register, a shadow, holds and intents like any linked record. Only its values come from elsewhere: from the record that it
+// follows.
 
 // FollowerID returns the ID of the placeholder for a local record that follows the record id.
 func FollowerID(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) crdt.RecordID {
 	return txn.DeriveID(t, "follower", system, key, id.String())
 }
 
-// Follow makes a newly linked record a follower of f. If f is zero, the record is no follower. The caller must emit the link
-// afterward.
+// Follow makes a newly linked record a follower of f. If f is zero, the record is no follower. The caller must publish the link
+// afterward, with [Emit].
 func Follow(t *txn.Txn, system string, sh *shadow.Record, f shadow.Followed) error {
 	if sh.Follows = f; !sh.IsFollower() {
 		return nil

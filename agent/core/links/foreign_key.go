@@ -22,6 +22,9 @@ import (
 //
 // Each site assigns primary keys by itself, so several shared records may have one key. The first of them is the key's owner,
 // and the others are rivals; see [Owner]. A key is represented by its natural ID, a hash of its value.
+//
+// The target's type precedes the row's type (pact.Pact.Precedes) if no chain of references leads back. Otherwise the two tables
+// are in a cycle. A link is detached if its row was deleted. A system is LinkOnly if the agent never creates rows in it.
 
 const (
 	// maxCycleSearch limits the records that the search for a cycle visits.
@@ -60,6 +63,7 @@ func isLinked(t *txn.Txn, g target) (linked bool, owner crdt.RecordID, err error
 func newTargets(t *txn.Txn, rc *plan.Context) (all []target) {
 	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
 		if rc.Shadow != nil {
+			// Skip a field that the shadow lacks, or whose value is still the shadow's.
 			if was := rc.Shadow.Field(k.Field.Name).Observed; was == "" || was.Matches(rc.Rec.Fields, rc.Locals(k.Field.Name)) {
 				continue
 			}
@@ -84,6 +88,8 @@ func awaitLocalTarget(t *txn.Txn, rc *plan.Context, g target, sinceMillis int64)
 	if linked, _, err := isLinked(t, g); err != nil || linked {
 		return false, false, err
 	}
+	// These are the unlinked rows with the target's key that the agent has read. A row that is out of scope will not be shared,
+	// so nothing waits for it.
 	rows, err := shadow.ListUnlinked(t.Tx, g.System, g.natural)
 	if err != nil {
 		return false, false, err
@@ -113,6 +119,7 @@ func pollListing(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
 
 // AdvanceForeignKeys enqueues the rows that have waited for a listing of a system, once that listing is processed.
 func AdvanceForeignKeys(t *txn.Txn, system string) error {
+	// AwaitedMillis is the earliest start of a listing for which a row waits, or 0 if no row waits.
 	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil || st.AwaitedMillis == 0 {
 		return err
@@ -201,6 +208,7 @@ func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey)
 	if sh == nil && !t.Config.Systems[k.System].LinkOnly {
 		return &blocker{k.System, owner, g.natural, false, "a row of system " + k.System + " that is created first, or waits in the inbox"}, nil
 	}
+	// Look for a dispute: the partner that set the foreign key has shared a rival, and has not linked the owner.
 	site := r.Op.Author.Site
 	for _, rival := range rivals {
 		life, err := t.LifeID(p, rival)
@@ -225,6 +233,7 @@ func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey)
 // leadsTo reports whether the create of b waits, directly or through other rows, for the create of the record goal. visited has
 // the records seen so far.
 func leadsTo(t *txn.Txn, b *blocker, goal crdt.RecordID, visited *[]crdt.RecordID) (bool, error) {
+	// The search ends at the goal, at a disputed blocker, at its limit, or at a record that it has already seen.
 	if b.id == goal || b.disputed || len(*visited) == maxCycleSearch || slices.Contains(*visited, b.id) {
 		return b.id == goal, nil
 	}
@@ -257,6 +266,7 @@ func NewTarget(t *txn.Txn, rc *plan.Context, old *model.Hold, existing bool) (*p
 	case existing:
 		since = firstListing
 	case old.Code == model.CodeRefWaiting:
+		// The row already waits, and keeps its time. Otherwise every read would ask for a still newer listing.
 		since = old.SinceMillis
 	}
 	for _, g := range newTargets(t, rc) {
@@ -315,6 +325,7 @@ func MissingKeyTarget(t *txn.Txn, rc *plan.Context, id crdt.RecordID, onlyDisput
 		if b == nil || onlyDisputed && !b.disputed {
 			continue
 		}
+		// A target of a preceding type cannot be in a cycle with the row, so it needs no search.
 		if onlyDisputed || rc.Pact.Precedes(k.Field.To) {
 			return b.dependency(k), nil
 		}
@@ -333,6 +344,7 @@ func OutdatedKeyTargets(t *txn.Txn, rc *plan.Context) (all map[crdt.Field]*plan.
 		if err != nil {
 			return nil, err
 		}
+		// The row already has the pact's version of this foreign key.
 		if want == rc.Shadow.Field(k.Field.Name).Version.ID {
 			continue
 		}
@@ -345,7 +357,9 @@ func OutdatedKeyTargets(t *txn.Txn, rc *plan.Context) (all map[crdt.Field]*plan.
 	return all, nil
 }
 
-// ExplainRefusal sets facts.MissingKeys and facts.KeyRequired for in, a create that the system has refused.
+// ExplainRefusal sets facts.MissingKeys and facts.KeyRequired for the intent in, a create that the system has refused.
+// MissingKeys gets the create's foreign keys whose targets are not linked here. KeyRequired is true if the row must not be
+// created without one of those foreign keys.
 func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, facts *plan.RefusedReferences) error {
 	for _, k := range plan.ForeignKeys(&t.Env, system) {
 		g, _, ok, err := sharedTarget(t, system, in.Record, k)
@@ -358,7 +372,8 @@ func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, facts *plan.Refu
 		if linked, owner, err := isLinked(t, g); err != nil {
 			return err
 		} else if !linked && owner != in.Record {
-			// A dead target is not on its way, so a row that is created without the foreign key would stay wrong.
+			// A dead target, which is deleted or no longer shared, is not on its way, so a row that is created without the
+			// foreign key would stay wrong.
 			dead, err := isDead(t, g)
 			if err != nil {
 				return err

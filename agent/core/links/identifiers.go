@@ -35,7 +35,8 @@ func identifiersOf(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) (id
 	return ids, nil
 }
 
-// IndexIdentifiers indexes a shared record by the identifiers in its field f. It does nothing if f has no identifiers.
+// IndexIdentifiers indexes a shared record by the identifiers in its field f, so that [LoadSame] finds it. Identifiers use the
+// same index as natural keys. It does nothing if f has no identifiers.
 func IndexIdentifiers(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) error {
 	identifiers, err := identifiersOf(t, p, id, f)
 	if err != nil {
@@ -49,8 +50,8 @@ func IndexIdentifiers(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) 
 	return nil
 }
 
-// findSameRecords returns the local records that have an identifier of the shared record id, and the
-// field of those identifiers.
+// findSameRecords returns the shadows of the linked records that have an identifier of the shared record id, and the field of
+// those identifiers.
 func findSameRecords(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (same []*shadow.Record, field crdt.Field, err error) {
 	for i := range rc.Pact.Fields {
 		f := rc.Pact.Fields[i].Name
@@ -82,11 +83,12 @@ func findSameRecords(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (same []*sh
 	return same, field, nil
 }
 
-// localRecordIfSame returns the shadow of the shared record other if that record is the same thing as the shared record id, and
-// otherwise nil. other must sync in this system, and its field f must still have one of the identifiers of id.
+// localRecordIfSame returns the shadow of the candidate, the shared record other, if the candidate is the same thing as the
+// shared record id. Otherwise it returns nil. The candidate must sync in this system. Its field f must still have one of the
+// identifiers of id, because the index keeps outdated entries.
 //
 // Two records are not the same if some system has linked both of them. Neither are they the same if either record has been
-// merged, even if that merge was undone.
+// merged into another shared record, even if that merge was undone.
 func localRecordIfSame(t *txn.Txn, rc *plan.Context, id, other crdt.RecordID, f crdt.Field, identifiers []crdt.RecordID) (*shadow.Record, error) {
 	sh, err := t.LoadShadow(rc.System, other)
 	if err != nil || sh == nil || sh.State().IsDetached() || sh.State().IsPaused() {
@@ -114,7 +116,7 @@ func localRecordIfSame(t *txn.Txn, rc *plan.Context, id, other crdt.RecordID, f 
 }
 
 // LoadSame sets the facts about the linked records that may be the same thing as the shared record id, under another natural
-// key.
+// key. SameBusy is true if any system of the agent has an open write for the record id or for the first of those records.
 func LoadSame(t *txn.Txn, rc *plan.Context, id crdt.RecordID, facts *plan.SharedFacts) (err error) {
 	if facts.Same, facts.SameField, err = findSameRecords(t, rc, id); err != nil || len(facts.Same) == 0 {
 		return err

@@ -21,14 +21,20 @@ import (
 //   - no key, for a record that may be linked or created again (emitNoKey);
 //   - a local key that is marked as unlinked, which is never linked again automatically ([EmitUnlink]);
 //   - null, for a record that has stopped syncing in this system ([EmitNullLink]). Only this value is readable by partners.
+//
+// "Mark" in this file means the note that a local key is unlinked, and not the mark of a database. An entry link pairs a local
+// comment, worklog or file with its shared entry.
 
 // Link links the shared record id to the local record key, and returns the new shadow. It closes the holds that the two records
 // had while unlinked. generation is the agent's generation, or 0 if the fields must be recovered as after a lost store.
 //
-// A link grants nothing by itself: the record syncs only while [plan.Admit] admits it. See [Exempt].
+// A link grants nothing by itself: the record syncs only while [plan.Admit] admits it, which checks on every read whether the
+// record may be synced. See [Exempt].
 func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
 	b := t.BindingOf(system)
 	r := &shadow.Record{ID: id, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}
+	// The local record leaves the index of unlinked records by natural key. References to another record with that key were
+	// ambiguous while it was there.
 	natural, had, err := shadow.DropUnlinked(t.Tx, system, key)
 	if err == nil && had {
 		err = wakeReferrersOfKey(t, system, natural)
@@ -36,6 +42,7 @@ func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, gener
 	if err != nil {
 		return nil, err
 	}
+	// The new link replaces any former link, which is a link that an earlier sync has left.
 	if err := replaceFormer(t, system, id, key); err != nil {
 		return nil, err
 	}
@@ -49,7 +56,8 @@ func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, gener
 }
 
 // Exempt lets a newly linked record sync even if it does not meet the binding's match, as for a copy that the agent has
-// created. The caller must have a [plan.Claim] that allows the exemption, and must emit the link afterward.
+// created. The caller must have evidence of its own that the record belongs to the pact (a [plan.Claim]), and must emit the
+// link afterward.
 func Exempt(t *txn.Txn, system string, sh *shadow.Record) {
 	sh.Exempt = true
 	t.MarkShadowDirty(system, sh)
@@ -137,7 +145,7 @@ func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
 
 // unlinkReusedKey is called when the create of the shared record id has returned the local key. If another shared record is
 // still linked to that key, it ends that older link. That happens when a system reuses keys, as after it was restored from a
-// backup. The other shared record is enqueued, so that lifecycle.CheckEarlierLink holds it.
+// backup. The other shared record is enqueued, so that lifecycle.CheckEarlierLink opens a hold for it.
 func unlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) error {
 	sh, err := t.ShadowByKey(system, key)
 	if err != nil || sh == nil || sh.ID == id {
@@ -154,6 +162,7 @@ func unlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.Reco
 		}
 	}
 	if in != nil {
+		// An update in flight may still change the local record, so it is kept as an unconfirmed write of the record id.
 		if err := intents.Redirect(t, system, in, id); err != nil {
 			return err
 		}
@@ -164,7 +173,8 @@ func unlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.Reco
 	return waits.EnqueueRecord(t, system, sh.ID)
 }
 
-// unlinkRecord deletes a record's link and shadow, and closes its holds.
+// unlinkRecord deletes a record's link and shadow, and closes its holds. It leaves a trace, which says what the agent wrote
+// into the local record, so that those values do not leak into another sync.
 func unlinkRecord(t *txn.Txn, system string, sh *shadow.Record) error {
 	if err := record.KeepTraceOfUnlink(t, system, sh); err != nil {
 		return err
@@ -175,7 +185,8 @@ func unlinkRecord(t *txn.Txn, system string, sh *shadow.Record) error {
 	return cleanUpAfterUnlink(t, system, sh)
 }
 
-// cleanUpAfterUnlink drops the shadow, suspended intent and holds of a deleted link.
+// cleanUpAfterUnlink drops the shadow, suspended intent and holds of a deleted link. A suspended intent is a write that was set
+// aside for later; see suspendLink.
 func cleanUpAfterUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
 	if err := localfeed.DeleteShadow(t.Tx, system, sh.ID); err != nil {
 		return err
@@ -266,7 +277,8 @@ func ClearUnlink(t *txn.Txn, system string, key connectors.Key) error {
 func LinkCreated(t *txn.Txn, system string, a plan.LinkCreated) error {
 	in, generation := a.Intent, t.Self.Generation
 	if in.MayExist {
-		// An earlier run may have created the record, and its ops may have been lost; see plan.InitialScalar.
+		// An earlier run may have created the record, and its ops may have been lost. Generation 0 has the fields recovered as
+		// after a lost store; see plan.InitialScalar.
 		generation = 0
 	}
 	in.Key, in.State = a.Key, plan.IntentDone
@@ -278,12 +290,14 @@ func LinkCreated(t *txn.Txn, system string, a plan.LinkCreated) error {
 		return err
 	}
 	Exempt(t, system, sh)
-	// Forget the searches for the fields that made creates fail. The last failed search is stored under the zero ID.
+	// When a system refuses a create, the agent searches for the fields that cause the refusal. This create has succeeded, so
+	// the searches are forgotten. The last failed search is stored under the zero ID.
 	for _, id := range []crdt.RecordID{in.Record, {}} {
 		if err := waits.SetSearch(t, system, id, nil); err != nil {
 			return err
 		}
 	}
+	// If an operator had to approve this create, the approval is used up.
 	if err := waits.DropApproval(t, system, in.Record); err != nil {
 		return err
 	}

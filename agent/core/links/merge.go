@@ -24,6 +24,9 @@ import (
 // moves the source's local record over to the target ([SyncMergeState]). Undoing the merge is called an unmerge.
 //
 // A user's merge of two tickets inside a system is a different matter; see [SetSurvivor].
+//
+// An exempt link syncs although its record does not meet the binding's match. A null link register means that the record is out
+// of scope.
 
 // SetMerged merges source into target, which has the lower ID. If merged is false, it undoes that merge. The caller has checked
 // that the site may do so, and that both records are live and have no open write.
@@ -150,8 +153,8 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 		// Even an equal value is copied, so that it beats an older edit that may be in flight.
 		newer := from.Op.Stamp > to.Op.Stamp
 		if unsubscribes := txn.Prevails(t, &from); unsubscribes != txn.Prevails(t, &to) {
-			// Exactly one of the two records has an unsubscribe. It stays, because the other record's opt-in was made without
-			// seeing it.
+			// Exactly one of the two records has an unsubscribe, such as a contact's opt-out from e-mail, which wins over every
+			// edit that has not seen it. The unsubscribe stays, because the other record's opt-in was made without seeing it.
 			newer = unsubscribes && (newer || byOperator)
 		}
 		if !ok || !newer {
@@ -170,6 +173,7 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 			// Without a base, the hub keeps the replaced value as a conflict.
 			base = shadow.Version{}
 		}
+		// The copy keeps the time of the source's edit, but its stamp must exceed both versions, so that it wins.
 		if _, _, err := record.EmitOp(t, system, &plan.Op{
 			Key: at, Value: val, Base: base.Base(), Above: max(to.Op.Stamp, from.Op.Stamp),
 			When: plan.EditTime{At: time.UnixMilli(from.Op.Stamp.Millis() + t.Self.AheadMillis), Class: from.Op.Evidence.Class},
@@ -189,6 +193,7 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 		return err
 	}
 	if sh == nil {
+		// A hold with CodeMerged is from an earlier call, which has unlinked the local record. That hold must stay.
 		if h, _, err := waits.LoadHold(t, system, source, ""); err != nil || h.Code == model.CodeMerged {
 			return err
 		}
@@ -220,6 +225,7 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 	key := sh.Key
 	ended := model.Link{Key: key, Unlinked: true, Merged: true, Exempt: sh.Exempt}
 	if rival != "" {
+		// The shadow and the intent are set aside and not deleted, because the merge may be undone.
 		if err := suspendLink(t, system, sh); err != nil {
 			return err
 		}
@@ -262,12 +268,14 @@ func rivalInMerge(t *txn.Txn, system string, source, target crdt.RecordID, sh *s
 	if err != nil {
 		return "", err
 	}
-	// After the loss of a store, this register is the only evidence that the target's copy was unshared.
+	// After the loss of a store, this register is the only evidence that the target has a local record, which is out of scope.
 	if model.IsNullLink(t.Config.Keyring, &r) {
 		return "a record that does not meet the condition for sharing", nil
 	}
 	link, _ := t.OpenLink(&r)
 	merge, err := t.DesiredRegister(plan.RegisterKey(t.PactOf(system), source, crdt.FieldMergedInto))
+	// There is no rival unless the target's local record was unlinked, by an operator and not by a merge, and a partner has
+	// made this merge.
 	if !link.Unlinked || link.Merged || merge.Op.Author.Site == t.Config.Site {
 		return "", err
 	}

@@ -62,9 +62,10 @@ func naturalKeyIn(t *txn.Txn, p *pact.Pact, id crdt.RecordID, load func(crdt.Key
 	return t.NaturalID(p, values), true, nil
 }
 
-// IndexNaturalKey indexes a shared record by its natural key, after the register key has changed. It does nothing unless that
-// register is a field of the natural key. load returns the record's registers. Most records need no entry in the index, because
-// their ID is derived from their natural key.
+// IndexNaturalKey indexes a shared record by its natural key, after the register that the argument key names has changed. It
+// does nothing unless that register is a field of the natural key. load returns the record's registers. Most records need no
+// entry in the index, because their ID is derived from their natural key. A row with a primary key always needs an entry,
+// because its ID also depends on the table that shared it.
 func IndexNaturalKey(t *txn.Txn, p *pact.Pact, key crdt.Key, load func(crdt.Key) (crdt.Register, error)) error {
 	if !slices.Contains(p.Key, key.Field) {
 		return nil
@@ -86,6 +87,7 @@ func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *localfeed.Feed) error {
 			fields = append(fields, "~"+crdt.Field(view.Record))
 		}
 	}
+	// Related has the pact's further record types.
 	for _, related := range p.Related {
 		for _, f := range related.Key {
 			fields = append(fields, crdt.Field(related.Name)+"."+f)
@@ -174,8 +176,9 @@ func MatchByKey(t *txn.Txn, rc *plan.Context) (id crdt.RecordID, known bool, err
 }
 
 // MayMatchSealedKey reports whether a local record may have the natural key of a shared record whose key fields the agent
-// cannot decrypt yet. Such a shared record may match if its ID was derived from this natural key, or if it had this natural key
-// before. It may also match any key if the agent has not read it since the agent began to catch up.
+// cannot decrypt yet, because it waits for an encryption key. Such a shared record may match if its ID was derived from this
+// natural key, or if it had this natural key before. It may also match any key if the agent has not read it since the agent
+// began to catch up.
 func MayMatchSealedKey(t *txn.Txn, rc *plan.Context) (bool, error) {
 	waits, err := localfeed.CountKeyWaits(t.Tx, rc.Pact.Name)
 	if err != nil || waits.All == 0 {
@@ -211,6 +214,7 @@ func IndexUnlinked(t *txn.Txn, rc *plan.Context, outOfScope bool) error {
 		return err
 	}
 	natural, ok := localNaturalKey(t, rc)
+	// A deleted record stays in the index if its system archives it, because a create with the same key would bring it back.
 	ok = ok && (!rc.Rec.Deleted || rc.Sys.Capabilities.Archives)
 	if ok {
 		if err := shadow.PutUnlinked(t.Tx, rc.System, natural, shadow.Unlinked{Key: rc.Rec.Key, OutOfScope: outOfScope}); err != nil {
@@ -238,8 +242,8 @@ func enqueueUnlinkedWithKey(t *txn.Txn, system string, natural crdt.RecordID) er
 	return err
 }
 
-// pollInitialScan reports whether every record of the system's first listing has been read, and
-// stores a positive result.
+// pollInitialScan reports whether every record of the system's first listing has been read, and stores a positive result. Until
+// then, the index of unlinked records is incomplete.
 func pollInitialScan(t *txn.Txn, system string) (bool, error) {
 	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil || st.InitialScanDone || st.ListedMillis == 0 {
@@ -288,8 +292,8 @@ func LoadKeyMatches(t *txn.Txn, rc *plan.Context, id crdt.RecordID, facts *plan.
 }
 
 // BlockedByKey returns the shared records that have no local record, and have the natural key of the unlinked record rc.Rec. If
-// several unlinked records have that natural key, only the first of them blocks, and the result is nil for the others. Shorter
-// local keys come first.
+// several unlinked records have that natural key, only the first of them counts as blocking those shared records, and the
+// result is nil for the others. Shorter local keys come first.
 func BlockedByKey(t *txn.Txn, rc *plan.Context) (blocked []crdt.RecordID, err error) {
 	natural, ok := localNaturalKey(t, rc)
 	if !ok {

@@ -17,6 +17,8 @@ import (
 // This file handles a ticket that a user moves between two projects of one binding. Each project is a system, and the other
 // projects are its peers. The ticket keeps its local key, and so appears as an unlinked record in the new project. [Moves]
 // finds its link in the old project, and [TakeLink] takes that link over.
+//
+// An entry link pairs a local comment, worklog or file with its shared entry.
 
 // TakeLink moves a link, with its shadow, entry links and open write, from a peer to rc's system. old is the shadow in the
 // peer. It sets rc.Shadow.
@@ -25,6 +27,7 @@ func TakeLink(t *txn.Txn, rc *plan.Context, peer string, old *shadow.Record) err
 	if err != nil {
 		return err
 	}
+	// It is the same ticket under the same binding, so the shadow's values and its place in the ticket's history stay valid.
 	sh.Exempt, sh.Binding, sh.Rules, sh.Fields = old.Exempt, old.Binding, old.Rules, old.Fields.Clone()
 	sh.HistoryID, sh.Created, sh.Updated = old.HistoryID, old.Created, old.Updated
 	if err := Follow(t, rc.System, sh, old.Follows); err != nil {
@@ -68,8 +71,9 @@ func moveIntent(t *txn.Txn, from, to string, id crdt.RecordID) error {
 	return intents.Save(t, to, in)
 }
 
-// moveRegisters withdraws the number, the absence and the unshared mark that the system from has published about a record. It
-// copies the record's crdt.CutoffField to the system to. The system to publishes its other registers when it syncs the record.
+// moveRegisters withdraws what the old project (from) has published about a record: its number, that it is absent, and that it
+// is no longer shared. It copies the record's crdt.CutoffField, which identifies the entries that another tool had synced, to
+// the new project (to). The new project publishes its other registers when it syncs the record.
 func moveRegisters(t *txn.Txn, from, to *plan.Context) error {
 	site := t.Config.Site
 	for _, f := range []crdt.Field{crdt.NumberField(site, from.System), crdt.AbsenceField(site, from.System)} {
@@ -131,6 +135,7 @@ func describeMove(t *txn.Txn, rc *plan.Context, m *plan.Move) (err error) {
 	if m.Busy, err = intents.WriteInFlight(t, m.Peer, m.Shadow.Key); err != nil || m.Busy {
 		return err
 	}
+	// The move must also wait while the new project has entry links left over from an earlier link of the record.
 	if m.Busy, err = shadow.HasLeftoverEntries(t.Tx, rc.System, m.Shadow.ID); err != nil {
 		return err
 	}

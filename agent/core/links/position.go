@@ -23,14 +23,14 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// This file recovers the links of a table after the agent's store was lost or restored from a backup. A table with a log
-// publishes no shadow digests. Its database keeps a position instead, which says how far the feed was written to the table, and
-// how far the table's log was read. The position also lists the unsettled records, for which that is not true, such as held
-// records. [CurrentPosition] computes the position.
+// This file recovers the links of a table after the agent's store was lost or restored from a backup. A table with a log, which
+// is the database's own list of its changes, publishes no shadow digests. Its database keeps a position instead, which says how
+// far the feed was written to the table, and how far the table's log was read. The position also lists the unsettled records,
+// for which that is not true, such as held records. [CurrentPosition] computes the position.
 //
 // A lost or stale store recovers in three steps:
 //
-//  1. The poller loads the position; see [HandlePositionLoaded].
+//  1. The driver loads the position from the database; see [HandlePositionLoaded].
 //  2. [AdvanceRecovery] restores the implied links, which follow from a row's key and have no link register. It queues a read
 //     of every linked row.
 //  3. Each read is compared with the position; see [plan.Planner.ShadowDigest]. [EndRecovery] follows the last read.
@@ -55,6 +55,7 @@ func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) 
 		return out, err
 	}
 	// A table that has kept a position before may still have to load it, so it is settled only in the store's generation.
+	// Settled means that the result stays accurate until the table or its records change.
 	if !t.KeepsPosition(system) {
 		return model.Position{Settled: st.Generation == t.Self.Generation}, nil
 	}
@@ -63,6 +64,7 @@ func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) 
 	if err != nil || !feed.Ready() || feed.Reseed.Active || isRecovering {
 		return out, err
 	}
+	// There is no position either while the table's rows are being compared after a restore.
 	if checking, err := waits.IsCheckingRestore(t, system); err != nil || checking {
 		return out, err
 	}
@@ -77,8 +79,10 @@ func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) 
 		}
 		ids = append(ids, in.Record)
 	}
+	// No write is in doubt, so the store knows the outcome of every write that has ended.
 	out.Resolved = true
 	unsettled, busy, err := listUnsettled(t, system)
+	// ListedMillis is 0 until the table has been listed once.
 	if err != nil || busy || st.ListedMillis == 0 {
 		return out, err
 	}
@@ -115,6 +119,7 @@ func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, e
 	if st, err := outbox.GetState(t.Tx, p.Name); err != nil || len(p.Related) > fewTables && st.Len*uint64(len(p.Related)) > fewTables*maxUnsettled {
 		return nil, true, err
 	}
+	// These shared records wait for the decision whether existing records are copied or linked, and are in no queue.
 	if parked, err := has(t, system, model.ExistingIncoming); err != nil || parked {
 		return nil, true, err
 	}
@@ -143,6 +148,7 @@ func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, e
 			ids = append(ids, key.Record)
 		}
 	}
+	// A list that has reached its limit may be incomplete.
 	return ids, len(ids) > maxUnsettled || max(len(sealed), len(unsent)) == maxUnsettled, err
 }
 
@@ -150,6 +156,7 @@ func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, e
 // cursor.
 func RecoveryOf(t *txn.Txn, system string) (r model.Recovery, err error) {
 	st, err := waits.LoadSystemState(t.Tx, system)
+	// RecoveryMillis is the time at which links were last restored, and is 0 once the recovery has ended.
 	if err != nil || st.RecoveryMillis == 0 {
 		return r, err
 	}
@@ -187,6 +194,8 @@ func AdvanceRecovery(t *txn.Txn, system string) (ready bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	// implied is true if an earlier run has published the table link, whereas implies says whether links are implied from now
+	// on. A table has links to restore if they were implied, or if it keeps a position and a stale store still has links.
 	if _, implied := t.OpenLink(&link); st.Generation != t.Self.Generation {
 		linked, _, err := shadow.Count(t.Tx, system)
 		if err != nil {
@@ -198,6 +207,7 @@ func AdvanceRecovery(t *txn.Txn, system string) (ready bool, err error) {
 			}
 		}
 	}
+	// If another agent of this site has written the table link, this agent must not overwrite it, and so implies no links.
 	if implies = implies && !t.IsOfOtherAgent(&link); implies {
 		if err := emitNoKey(t, system, crdt.TableRecord()); err != nil {
 			return false, err
@@ -206,8 +216,8 @@ func AdvanceRecovery(t *txn.Txn, system string) (ready bool, err error) {
 	return true, waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.Generation, st.ImpliesLinks = t.Self.Generation, implies })
 }
 
-// restoreLinks does the next batch of step 2. done is true if no records are left. implied is true if the table has implied
-// links.
+// restoreLinks does the next batch of step 2 of a recovery; see the top of this file. done is true if no records are left.
+// implied is true if the table has implied links.
 func restoreLinks(t *txn.Txn, system string, implied bool) (done bool, err error) {
 	if err := waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.RecoveryMillis = t.Now }); err != nil {
 		return false, err
@@ -255,11 +265,12 @@ func restoreImplied(t *txn.Txn, system string, id crdt.RecordID, at *agentv1.Tab
 	if _, taken, err := t.RecordByKey(system, key); err != nil || taken {
 		return nil, err
 	}
+	// Generation 0 says that the shadow's fields have yet to be recovered.
 	return Link(t, system, id, key, 0)
 }
 
 // hadRow reports whether a table had the row of a shared record at the position at, or later. It is false if the table is known
-// to have applied the record's delete. own is true if the record's ID shows that this table has shared the record.
+// to have applied the record's delete. The argument own is true if the record's ID shows that this table has shared the record.
 func hadRow(t *txn.Txn, system string, id crdt.RecordID, own bool, at *agentv1.TablePosition) (bool, error) {
 	p := t.PactOf(system)
 	life, err := t.Life(p, id)
@@ -272,6 +283,7 @@ func hadRow(t *txn.Txn, system string, id crdt.RecordID, own bool, at *agentv1.T
 	feed, err := localfeed.GetFeed(t.Tx, p.Name)
 	lifeApplied := plan.WasApplied(&t.Env, &feed, system, &life, at)
 	if err != nil || !plan.IsValidDelete(&life) {
+		// A lifecycle without a base is the op that first shared the record, and no undelete.
 		isFirstSharedHere := own && life.Op.Base == crdt.Base{}
 		return lifeApplied || isFirstSharedHere, err
 	}
@@ -298,8 +310,8 @@ func IsPresumed(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	return !plan.CameFrom(&t.Env, system, &life.Op), err
 }
 
-// EndRecovery ends the recovery of a table once all its rows are read. beganMillis is the time at which the search for absent
-// rows began. A search that began before the links were restored does not count.
+// EndRecovery ends the recovery of a table once all its rows are read. beganMillis is the time at which the search for linked
+// rows that the table no longer has began. A search that began before the links were restored does not count.
 func EndRecovery(t *txn.Txn, system string, beganMillis int64) error {
 	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil {

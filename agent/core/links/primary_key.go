@@ -78,6 +78,7 @@ func matchByPrimaryKey(t *txn.Txn, rc *plan.Context, natural crdt.RecordID) (id 
 		if err != nil {
 			return id, false, err
 		}
+		// A detached link is a link whose row was deleted.
 		if sh != nil && sh.State().IsDetached() && t.IsOwnAuthor(life.Op.Author) {
 			return id, true, nil
 		}
@@ -97,8 +98,9 @@ func rowID(t *txn.Txn, p *pact.Pact, natural crdt.RecordID, site crdt.Site, syst
 	return t.NaturalID(p, []value.Value{value.Bytes(natural[:]), value.Text(string(site)), value.Text(system), value.Int(n)})
 }
 
-// IndexShared indexes a record that is being shared, by its primary key and by its identifiers (see pact.Field.Identifies). The
-// feed would index the record too, but a create may need the index before the feed has returned the record's ops.
+// IndexShared indexes a record that is being shared, by its primary key and by its identifiers, such as a contact's further
+// e-mail addresses (see pact.Field.Identifies). The feed would index the record too, but a create may need the index before the
+// feed has returned the record's ops.
 func IndexShared(t *txn.Txn, rc *plan.Context) error {
 	for i := range rc.Pact.Fields {
 		if err := IndexIdentifiers(t, rc.Pact, rc.Shadow.ID, rc.Pact.Fields[i].Name); err != nil {
@@ -125,7 +127,7 @@ func ReleaseRow(t *txn.Txn, system string, sh *shadow.Record, reason string) err
 }
 
 // ReleasePrimaryKey is called for a shared record that will not be created in a system. It enqueues the unlinked rows with the
-// record's primary key, and the records whose foreign keys wait for that key.
+// record's primary key, and the records whose foreign keys wait for that key. They need no longer wait for the record.
 func ReleasePrimaryKey(t *txn.Txn, system string, id crdt.RecordID) error {
 	p := t.PactOf(system)
 	if !p.PrimaryKey {
@@ -147,5 +149,6 @@ func ReleasePrimaryKey(t *txn.Txn, system string, id crdt.RecordID) error {
 	if more, err := refs.WakeByID(t, system, natural); err != nil || !more {
 		return err
 	}
+	// WakeByID has reached its limit, so the record is queued again to wake the remaining records.
 	return waits.EnqueueRecord(t, system, id)
 }

@@ -20,7 +20,9 @@ import (
 )
 
 // This file writes the references to a shared record again after a merge or an unmerge, which may give the record another local
-// key. It finds the references by scanning the pact's local feed, over several steps.
+// key. A merge joins two shared records that describe the same thing, such as two contacts for one person, and an unmerge
+// undoes that. The references keep their value in the pact, so nothing else would cause a write. It finds the references by
+// scanning the pact's local feed, over several steps.
 
 // Limits per step on the registers scanned and the references rewritten. Each reference costs the
 // write of a whole shadow.
@@ -32,6 +34,7 @@ const (
 // startRefRewrite schedules rewriting all references to a record whose local key may have changed.
 // Later steps do the work, since it may exceed one transaction.
 func startRefRewrite(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
+	// A pact without reference fields has nothing to rewrite.
 	if !slices.ContainsFunc(p.RecordTypes(), func(t pact.RecordType) bool {
 		return slices.ContainsFunc(t.Fields, func(f pact.Field) bool { return len(f.Refs()) > 0 })
 	}) {

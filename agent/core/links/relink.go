@@ -14,10 +14,13 @@ import (
 
 // This file recovers links after the agent's store was lost or restored from a backup. The feed delivers the link registers
 // that earlier runs of the agent wrote, and [RestoreLink] makes the store agree with each register.
+//
+// An exempt link syncs although its record does not meet the binding's match. A link register may also say that an operator has
+// unlinked the local key, which is then not linked again automatically.
 
-// RestoreLink updates the store's links from the system's link register at, because the store may be new or stale. It ignores a
-// register that the current run has written. If another agent of this site has written the register, it only notes that agent's
-// name.
+// RestoreLink updates the store's links from the system's link register, whose key is at, because the store may be new or
+// stale. It ignores a register that the current run has written. If another agent of this site has written the register, it
+// only notes that agent's name.
 func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	r, err := t.DesiredRegister(at)
 	if err != nil || r.Op.Author == t.Author() {
@@ -32,6 +35,7 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	}
 	link, readable := t.OpenLink(&r)
 	key, unlinked := link.Key, link.Unlinked
+	// Only a register that is readable or null shows that the link is not exempt.
 	if sh != nil && sh.Exempt && !link.Exempt && (readable || model.IsNullLink(t.Config.Keyring, &r)) {
 		// The record's exemption from the binding's match ended during the time that the store has lost.
 		sh.Exempt = false
@@ -42,9 +46,11 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 		if known, err := isRecognizableOutOfScope(t, system, &r); err != nil || known || sh != nil {
 			return err
 		}
+		// A local record has a link that the agent cannot restore or recognize.
 		return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.LinksUnreadable = true })
 	}
 	switch {
+	// The register names no local record, so there is no link to restore.
 	case key == "":
 		return nil
 	case sh == nil:
@@ -53,6 +59,7 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	case !unlinked && (sh.Key == key || len(t.PactOf(system).Key) > 0):
 		return nil
 	default:
+		// The store's link is outdated: the record was unlinked, or linked to another key.
 		if ended, err := endStaleLink(t, system, sh); err != nil || !ended {
 			return err
 		}
@@ -63,6 +70,7 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	if unlinked {
 		return shadow.MarkUnlinked(t.Tx, system, at.Record, key)
 	}
+	// Generation 0 says that the shadow's fields have yet to be recovered.
 	if sh, err = Link(t, system, at.Record, key, 0); err != nil {
 		return err
 	}
@@ -92,6 +100,7 @@ func vacateKey(t *txn.Txn, system string, key connectors.Key, r *crdt.Register) 
 	}
 	at.Record = id
 	current, err := t.DesiredRegister(at)
+	// This agent has written both registers, so the incarnation and then the sequence number give their order.
 	if err != nil || cmp.Or(cmp.Compare(current.Op.Author.Incarnation, r.Op.Author.Incarnation), cmp.Compare(current.Op.Seq, r.Op.Seq)) > 0 {
 		return false, err
 	}

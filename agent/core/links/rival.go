@@ -11,6 +11,8 @@ import (
 )
 
 // This file handles rivals: two local records with the same natural key, such as two contacts with one e-mail address.
+//
+// A natural key is represented by its natural ID, a hash of its values, which the code calls natural.
 
 // linkedWithKey returns the shadows of a system's linked records that have the natural key whose ID is natural. It leaves out
 // the local records that are deleted or missing.
@@ -73,7 +75,8 @@ func NeighborsRival(t *txn.Txn, rc *plan.Context) (system string, rival *shadow.
 		if len(linked) == 0 || slices.ContainsFunc(linked, func(sh *shadow.Record) bool { return sh.Key == rc.Rec.Key }) {
 			continue
 		}
-		// Once this system has linked the rival too, the record is an ordinary duplicate, which needs no retries.
+		// Once this system has linked the rival too, the record is an ordinary duplicate within this system, so the neighbor's
+		// link no longer matters.
 		if own, err := linkedWithKey(t, rc.System, t.NaturalID(rc.Pact, values)); err != nil || len(own) > 0 {
 			return "", nil, err
 		}

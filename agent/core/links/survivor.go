@@ -15,7 +15,10 @@ import (
 // shared records, and the survivor has the comments and files of both. Entries that the merge carried over are not shared
 // again, and new entries of the merged record are written to the survivor.
 //
-// This differs from an event.MergeCommand, which merges two shared records.
+// This differs from an event.MergeCommand, with which an operator merges two shared records.
+//
+// A system's absence register tells the other sites that the system no longer returns a record, and names the survivor if there
+// is one. An absence hold tells an operator of another system about that.
 
 // SetSurvivor stores the survivor of a merged record.
 func SetSurvivor(t *txn.Txn, system string, merged, survivor crdt.RecordID) error {

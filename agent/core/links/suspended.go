@@ -13,8 +13,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// This file suspends a link: it ends the link, but keeps the shadow and the open intent for later. That serves a merge that may
-// be undone, and a link that passes from a missing local record to its replacement ([InheritLink]).
+// This file suspends a link: it ends the link, but keeps the shadow and the open intent for later. That serves a merge of two
+// shared records, which may be undone, and a link that passes from a missing local record to its replacement ([InheritLink]).
 
 // suspendLink removes a link, but keeps its shadow and intent for resumeLink. No write of the record
 // may be in flight.
@@ -34,8 +34,9 @@ func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
 		if err := waits.CloseHold(t, system, sh.ID, f); err != nil {
 			return err
 		}
-		// A read would open every other hold again, but not the hold of an ambiguous counter. So the counter's value is dropped
-		// from the shadow, which tells resumeLink to open the hold.
+		// A read would open every other hold again, but not the hold of an ambiguous counter, which means that the agent does
+		// not know which changes the local number includes. So the counter's value is dropped from the shadow, which tells
+		// resumeLink to open the hold.
 		if h.Code == model.CodeCounterAmbiguous {
 			sh.Fields.Set(f, shadow.Field{Version: field.Version})
 		}
@@ -59,6 +60,7 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 	if err != nil || !ok {
 		return fresh, err
 	}
+	// The revision is the system's version of the local record, and the key may name another local record now.
 	sh.Key, sh.Revision = key, ""
 	t.MarkShadowDirty(system, sh)
 	for f, field := range sh.Fields.All() {
@@ -72,8 +74,8 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 	return sh, intents.Resume(t, system, sh)
 }
 
-// unknownMark is an Intent.Mark that matches no history entry, so that the history cannot confirm
-// the write.
+// unknownMark is a history mark that matches no history entry, so that the history cannot confirm the write. An intent's
+// history mark (Intent.Mark) is the ID of the record's newest history entry before the write.
 const unknownMark = "\x00"
 
 // InheritLink moves a link from a missing local record, whose shadow is old, to the local record in rc, which has the same
@@ -89,7 +91,8 @@ func InheritLink(t *txn.Txn, rc *plan.Context, old *shadow.Record, recreated boo
 	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnInherited); err != nil {
 		return err
 	}
-	// The gate has admitted the record in rc for its own values, so it needs no exemption from the binding's match.
+	// The record in rc has been admitted to the sync for its own values (see plan.Admit), so it needs no exemption from the
+	// binding's match.
 	rc.Shadow.Exempt = false
 	// A record that has only moved keeps its history, so the rest of the shadow and the intent are still valid.
 	if !recreated {
@@ -102,6 +105,7 @@ func InheritLink(t *txn.Txn, rc *plan.Context, old *shadow.Record, recreated boo
 	}
 	in.Mark = unknownMark
 	switch {
+	// The delete was meant for the previous local record.
 	case in.AppliesDelete():
 		return intents.Delete(t, rc.System, in)
 	case in.IsEntryWrite():

@@ -11,5 +11,5 @@
 // # Positions
 //
 // The package owns the table TableRecoveries, which has the position that a table's database has returned after a lost store.
-// Package plan derives shadow digests from the position, because such a table publishes no shadow digests.
+// Package plan derives shadow digests from that position, because such a table publishes no shadow digests.
 package record

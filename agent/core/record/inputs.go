@@ -13,7 +13,8 @@ import (
 )
 
 // This file loads the inputs of a binding's expressions: fields of a shared record, and fields of the records that it refers
-// to.
+// to. An expression is a formula in a binding that computes a value. "Linked" in this file means referred to, and has nothing
+// to do with the link between a local and a shared record. A view is a pact as seen for one of its record types.
 
 // maxLinked limits the records that an expression reads through one set of references.
 const maxLinked = 100
@@ -76,6 +77,7 @@ func (l *inputLoader) value(view *pact.Pact, id crdt.RecordID, f crdt.Field) val
 func (l *inputLoader) target(view *pact.Pact, ref value.Value, fields []crdt.Field) value.Value {
 	id, values := plan.RecordIDOf(ref), map[string]value.Value{}
 	end, err := txn.SharingEnd(l.t, plan.RegisterKey(view, id, ""), "")
+	// A target of the record's own type is noted, so that a later edit of the target can wake the record.
 	if l.err = cmp.Or(l.err, err); view.Record == l.pact.Record {
 		l.in.Targets = append(l.in.Targets, id)
 	}

@@ -22,8 +22,8 @@ import (
 const clampReportThreshold = 5 * time.Second
 
 // EmitOp is like [plan.Planner.Emit], but appends the op to the outbox at once. system is "" if the op concerns no system. It
-// returns the op's version. ok is false if no op was emitted, because an erasure has removed the register or because a hold was
-// opened instead.
+// returns the op's version. ok is false if no op was emitted, because an erasure has removed the register or because the edit
+// cannot be stamped or sealed, in which case a hold was opened instead.
 func EmitOp(t *txn.Txn, system string, edit *plan.Op) (v shadow.Version, ok bool, err error) {
 	if void, err := txn.IsVoid(t, edit.Key); err != nil || void {
 		return v, false, err
@@ -47,11 +47,12 @@ func NextSeq(t *txn.Txn, name crdt.Pact) (crdt.Seq, error) {
 	return o.NextSeq(t.Author()), nil
 }
 
-// AppendOp sets op.Seq, and appends op to the outbox with v as its sealed value. v must have passed CheckSeal. If private is
-// set, v is sealed with the key that only this agent has.
+// AppendOp sets op.Seq, and appends op to the outbox with v as its sealed value. v must have passed CheckSeal, which checks
+// that the value can be encrypted and sent. If private is set, v is sealed with the key that only this agent has.
 func AppendOp(t *txn.Txn, op *crdt.Op, v value.Value, private bool) (err error) {
 	var end *crdt.Op
-	// Members that joined after the sharing of a record had ended must not read its later edits, so Seal needs that end.
+	// Members that joined after the sharing of a record had ended must not read its later edits, so Seal needs the op that has
+	// ended the sharing, such as a delete.
 	if record, guarded := t.GuardedRecord(op.Key, v); guarded {
 		if end, err = txn.SharingEnd(t, record, ""); err != nil {
 			return err
@@ -61,7 +62,8 @@ func AppendOp(t *txn.Txn, op *crdt.Op, v value.Value, private bool) (err error) 
 		return err
 	}
 	e := &outbox.Entry{Op: *op, SinceMillis: t.Now}
-	// An op that is reissued still has the batch and the opened value of its earlier form.
+	// An op that is reissued, which means emitted again under a new ID, still has the batch and the decrypted value of its
+	// earlier form.
 	e.Op.Batch, e.Op.Opened = nil, nil
 	if err := t.Seal(&e.Op, v, private, end); err != nil {
 		return err

@@ -20,6 +20,11 @@ import (
 // A neighbor is a system that syncs the same local records in another pact. The evidence is what the agent has stored about its
 // own writes for a neighbor: links, shadows and intents, and the traces of links that have ended. Neither a partner nor a user
 // can forge that evidence.
+//
+// Terms: a sync, in this file, is one pact with its bindings. The origin of a record is where its parts have come from, and is
+// not the origin of a version. A trace says what the agent wrote into a record over a link that has ended. A neighbor passes if
+// its data may leave through this sync. A system has the role provider if its other side is a customer, and the role desk if it
+// escalates tickets to its other side.
 
 // LoadOrigin sets rc.Origin, which describes the parts of rc.Rec that other syncs have written.
 func LoadOrigin(t *txn.Txn, rc *plan.Context) error {
@@ -32,6 +37,7 @@ func LoadOrigin(t *txn.Txn, rc *plan.Context) error {
 	for i := range stored.Traces {
 		addTrace(t, rc, &stored.Traces[i], named)
 	}
+	// Without a trace, the record may still be the copy for a sync that the agent has forgotten.
 	if len(stored.Traces) == 0 && !named {
 		if rc.Origin.InDoubt, err = isInDoubt(t, rc); err != nil {
 			return err
@@ -46,6 +52,7 @@ func addNeighbors(t *txn.Txn, rc *plan.Context, traces []shadow.Trace) error {
 	o := &rc.Origin
 	for _, n := range rc.Sys.Neighbors {
 		if slices.ContainsFunc(traces, func(trace shadow.Trace) bool {
+			// A retired trace is from a link that lasted until its sync ended.
 			return trace.Retired && trace.Pact == n.Pact && t.Config.Pacts[n.Pact] == nil
 		}) {
 			continue
@@ -74,7 +81,9 @@ func addNeighbors(t *txn.Txn, rc *plan.Context, traces []shadow.Trace) error {
 		if o.Values = append(o.Values, values...); arrived {
 			o.Source, o.KeptApart = n.Pact, n.KeptApart
 		}
+		// Undecided means that values stay behind only because nobody has allowed them to pass yet.
 		o.Undecided = o.Undecided || n.Undecided && len(values) > 0
+		// Note if the record is already shared with another customer.
 		bothHaveCustomers := n.Role == model.RoleProvider && rc.Sys.Role == model.RoleProvider
 		if link.Shadow != nil && !link.Shadow.State().IsOutOfScope() && bothHaveCustomers {
 			o.Customer = n.Pact
@@ -83,7 +92,9 @@ func addNeighbors(t *txn.Txn, rc *plan.Context, traces []shadow.Trace) error {
 	return nil
 }
 
-// isPredecessor reports whether l is a link of an ended sync, and rc's sync adopts that link as its own.
+// isPredecessor reports whether l is a link of an ended sync, and rc's sync adopts that link as its own. The former links that
+// a sync may adopt are stored under its lineage, which identifies where the records are and whom they sync with. A lineage is
+// alone while the sync has no other side.
 func isPredecessor(t *txn.Txn, rc *plan.Context, l *plan.NeighborLink) (bool, error) {
 	if l.Shadow == nil || t.PactOf(l.System) != nil || rc.Sys.Lineage.IsAlone() {
 		return false, nil
@@ -93,7 +104,7 @@ func isPredecessor(t *txn.Txn, rc *plan.Context, l *plan.NeighborLink) (bool, er
 }
 
 // loadNeighborLink returns the link that rc.Rec has in the neighbor n. The result has a zero ID if there is no link. It has an
-// ID but no shadow if the record is marked as unlinked there.
+// ID but no shadow if the record was unlinked there, as by an operator.
 func loadNeighborLink(t *txn.Txn, rc *plan.Context, n model.Neighbor) (plan.NeighborLink, error) {
 	link := plan.NeighborLink{Neighbor: n}
 	id, linked, err := t.RecordByKey(n.System, rc.Rec.Key)
@@ -101,7 +112,7 @@ func loadNeighborLink(t *txn.Txn, rc *plan.Context, n model.Neighbor) (plan.Neig
 		return link, err
 	}
 	if !linked {
-		// If the neighbor has another project, the same key may belong to another record there.
+		// If the neighbor has another project (Apart), the same key may belong to another record there.
 		if !n.Apart {
 			link.ID, _, err = shadow.UnlinkedFrom(t.Tx, n.System, rc.Rec.Key)
 		}
@@ -113,6 +124,7 @@ func loadNeighborLink(t *txn.Txn, rc *plan.Context, n model.Neighbor) (plan.Neig
 	}
 	created := model.Millis(rc.Rec.Created)
 	bothTimesKnown := sh.Created != 0 && created != 0
+	// Within one project, only two known times that differ show another record. Across projects, the times must be equal.
 	if sh.Created != created && (n.Apart || bothTimesKnown) {
 		return link, nil // The neighbor has linked another record with the same key.
 	}
@@ -121,9 +133,9 @@ func loadNeighborLink(t *txn.Txn, rc *plan.Context, n model.Neighbor) (plan.Neig
 	return link, err
 }
 
-// addedEntries returns plan.Origin.Entries for one neighbor: the collections that expressions read, and to which the agent may
-// have added entries for the neighbor. The whole collection counts, because those entries look like a user's entries if the
-// neighbor uses another account.
+// addedEntries returns plan.Origin.Entries for one neighbor: the collections that the binding's expressions read, and to which
+// the agent may have added entries for the neighbor. The whole collection counts, because those entries look like a user's
+// entries if the neighbor uses another account.
 func addedEntries(t *txn.Txn, rc *plan.Context, l *plan.NeighborLink) (fields []string) {
 	// b is nil if the neighbor is stopped. The neighbor may then have added to any collection.
 	b := t.BindingOf(l.System)
@@ -172,6 +184,8 @@ func hasArrived(t *txn.Txn, l *plan.NeighborLink, rc *plan.Context, wrote bool) 
 		life, err := t.Life(p, id)
 		return !life.IsZero(), err
 	}
+	// Otherwise the record is a copy if the agent's account has created it, and its record ID was not derived from its own
+	// local key.
 	if !l.ID.IsZero() || !rc.Rec.CreatedBy.Self {
 		return rc.Rec.CreatedBy.Self && l.ID != t.RecordID(l.System, rc.Rec.Key), nil
 	}
@@ -195,13 +209,15 @@ func SendsDelete(t *txn.Txn, rc *plan.Context) (bool, error) {
 		}
 		// An unreadable lifecycle has deleted nothing.
 		state, _ := crdt.DecodeLifecycle(life.Op.Value)
+		// If the neighbor's record is deleted, and the delete did not come from the neighbor's system, the agent has applied it
+		// here.
 		if sentFromHere := t.IsOwnAuthor(life.Op.Author) && life.Op.Binding == t.BindingOf(l.System).Revision(); state.Deleted && !sentFromHere {
 			return false, nil
 		}
 	}
 	if rc.Shadow != nil && rc.Sys.RestoresDeletes && rc.Sys.WithinCompany && rc.Pact.MayDelete(t.Config.Site) {
-		// The system normally inserts a deleted row again. But a row that no other system has, such as a row that a CRM has
-		// rejected, must not come back, so its deletion is sent.
+		// Both sides are this agent's systems, and this system normally gets a deleted row back. But a row that no other system
+		// has, such as a row that a CRM has rejected, must not come back, so its deletion is sent.
 		return isOnlyCopy(t, rc)
 	}
 	return t.Config.SendsDeletes(rc.System), nil
@@ -249,6 +265,7 @@ func Copies(t *txn.Txn, rc *plan.Context, collection connectors.Collection) (map
 			return nil, err
 		}
 		for key, entry := range entries {
+			// CreatedHere is true for an entry that a user has added in this system.
 			if !entry.CreatedHere {
 				copies[key] = l.Passes
 			}

@@ -15,6 +15,10 @@ import (
 
 // This file decides which system gets a shared record. A system's intake has the binding's conditions for the shared records
 // that it accepts. A binding may have several projects, each of which is a system, and these systems are each other's peers.
+//
+// A system's interest says how much it wants a record. From lowest to highest, it is Declined (the binding does not accept the
+// record), Elsewhere (the record belongs in a peer), Tolerated (the binding has no condition), or more, such as Requested (the
+// record satisfies the binding's condition).
 
 // Place decides whether a system is to create a shared record that it does not have. A record is in at most one of several
 // peers. It goes to the peer with the highest interest, or to the first by name if their interests are equal. It then stays in
@@ -46,6 +50,7 @@ func Place(t *txn.Txn, system string, id crdt.RecordID) (p plan.Placement, err e
 				return elsewhere, nil
 			}
 		}
+		// The record is contested if this system wants it, but a peer may be creating it already.
 		open, err := intents.WriteOpen(t.Tx, peer, id)
 		if err != nil {
 			return p, err
@@ -88,7 +93,8 @@ func askIntake(t *txn.Txn, system string, id crdt.RecordID) (p plan.Placement, e
 }
 
 // SharedValue returns the pact's value of a field that is not a counter or a collection. A set is returned as a sorted list, an
-// empty field as null, and a pact.OwnValue as its general value. The Problem is set if the value cannot be read.
+// empty field as null, and one system's own choice of an enum (a pact.OwnValue, such as "done/redmine/Rejected") as its general
+// value, which the pact lists. The Problem is set if the value cannot be read.
 func SharedValue(t *txn.Txn, key crdt.Key) (_ value.Value, _ *model.Problem, err error) {
 	p := t.Config.View(key.Pact, key.Type)
 	field, known := p.Field(key.Field)

@@ -13,8 +13,8 @@ func NewContext(t *txn.Txn, system string) *plan.Context {
 	return &plan.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system)}
 }
 
-// Overwrite emits edit on top of old, the register's current version. It is like [plan.Planner.Overwrite], but appends the op
-// to the outbox at once.
+// Overwrite emits edit on top of old, the register's current version. The op has old as its base and gets a greater stamp, so
+// it replaces old without a conflict. It is like [plan.Planner.Overwrite], but appends the op to the outbox at once.
 func Overwrite(t *txn.Txn, system string, old *crdt.Register, edit *plan.Op) error {
 	version, err := t.ShadowVersionOf(old)
 	if err != nil {

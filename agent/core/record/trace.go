@@ -22,9 +22,15 @@ import (
 //
 // A neighbor is a system that syncs the same local records in another pact. A lineage identifies where a system's records are
 // and whom they sync with. A sync's successor is a later sync with the same other side.
+//
+// Further terms: a sync, in this file, is one pact with its bindings. A record's stored origin has its traces, and is not the
+// origin of a version. A fingerprint is a hash of a value or an entry here. A lineage is alone while its sync has no other
+// side. A system has the role provider if its other side is a customer, and the role desk if it escalates tickets to its other
+// side.
 
-// KeepTrace stores the trace of a link that is about to end. The caller sets trace.Copy and trace.Retired, which the shadow
-// does not show. KeepTrace fills in the other fields.
+// KeepTrace stores the trace of a link that is about to end. The caller sets two fields that the shadow does not show:
+// trace.Copy is true if another system had shared the record, and trace.Retired if the link ends because its sync or binding
+// has ended. KeepTrace fills in the other fields.
 func KeepTrace(tx store.Tx, system string, sh *shadow.Record, trace shadow.Trace) (err error) {
 	if trace.Source, err = pactrows.SourceOf(tx, system); err != nil || trace.Account == "" {
 		return err
@@ -82,6 +88,7 @@ func ShareByName(t *txn.Txn, system string, key connectors.Key) error {
 	}
 	row := sys.Source.Account.Origin(key)
 	origin, err := row.Load(t.Tx)
+	// The request is stored only if a trace, or the doubt about a missing trace, could keep the record back.
 	if err != nil || len(origin.Traces) == 0 && !mayLackTraces(t, &sys) {
 		return err
 	}
@@ -108,6 +115,7 @@ func ForgetReplacedValues(t *txn.Txn, rc *plan.Context) error {
 // dropReplacedValues removes from traces the values that rc.Rec no longer has, and reports whether it has removed any value.
 func dropReplacedValues(rc *plan.Context, traces []shadow.Trace) (dropped bool) {
 	for i := range traces {
+		// A deleted record, or a read that is older than the trace, does not show that a value was replaced.
 		if trace := &traces[i]; isTraceOf(rc, trace) && !rc.Rec.Deleted && model.Millis(rc.Rec.Updated) >= trace.Updated {
 			kept := plan.WithoutReplaced(trace.Values, rc.Rec.Fields)
 			trace.Values, dropped = kept, dropped || len(kept) < len(trace.Values)
@@ -158,6 +166,7 @@ func addTrace(t *txn.Txn, rc *plan.Context, trace *shadow.Trace, named bool) {
 		return
 	}
 	by := rc.Rec.CreatedBy
+	// The record counts as a copy only if the agent's account has created it, or if the system does not name the creator.
 	isCopy := trace.Copy && (by.Self || by == connectors.Actor{})
 	passes := passesOn(t, rc, trace, isRunning) || named && isCopy && !isRunning
 	for _, fingerprint := range trace.Entries {
@@ -173,8 +182,12 @@ func addTrace(t *txn.Txn, rc *plan.Context, trace *shadow.Trace, named bool) {
 		}
 	}
 	role := model.Role(trace.Role)
+	// wasCustomers is true if the record was shared with one customer until that sync ended, and this sync is with a customer
+	// too.
 	wasCustomers := trace.InScope && role == model.RoleProvider && rc.Sys.Role == model.RoleProvider
 	belongsToFormerSync := isCopy || !named && (len(trace.Values) > 0 || wasCustomers)
+	// FormerOwner keeps the whole record back, and names the reason. A desk's tickets never belong to the side to which it has
+	// escalated them.
 	if role != model.RoleDesk && belongsToFormerSync {
 		o.FormerOwner = cmp.Or(strings.Join(trace.Partners, " and "), "the sync "+string(trace.Pact))
 	}
@@ -186,10 +199,12 @@ func addTrace(t *txn.Txn, rc *plan.Context, trace *shadow.Trace, named bool) {
 func passesOn(t *txn.Txn, rc *plan.Context, trace *shadow.Trace, isRunning bool) bool {
 	for _, n := range rc.Sys.Neighbors {
 		source := t.Config.Systems[n.System].Source
+		// The neighbor is the trace's own sync, or is a successor that lets data pass.
 		if source.PactID == trace.PactID || !isRunning && source.Lineage.HasSameOthers(trace.Lineage) && n.Passes {
 			return n.Passes
 		}
 	}
+	// The ended sync has named this sync, or this sync escalates tickets and the ended sync did not.
 	return slices.Contains(trace.PassTo, string(rc.Pact.Name)) || rc.Sys.Role == model.RoleDesk && model.Role(trace.Role) != model.RoleDesk
 }
 
@@ -204,7 +219,7 @@ func mayLackTraces(t *txn.Txn, sys *model.System) bool {
 }
 
 // isInDoubt reports whether the agent has created rc.Rec, which has no trace, for a sync that the agent no longer knows. The
-// record may then belong to a former partner.
+// record may then belong to a former partner. This doubt has nothing to do with an intent that is in doubt.
 func isInDoubt(t *txn.Txn, rc *plan.Context) (bool, error) {
 	rec, sys := rc.Rec, &rc.Sys
 	looksLikeCopy := rec.CreatedBy.Self && rec.Correlation != "" && !rec.IsTrial()

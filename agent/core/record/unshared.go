@@ -25,9 +25,10 @@ func MarkUnshared(t *txn.Txn, system string, id crdt.RecordID) error {
 	return SetUnshared(t, system, key, true)
 }
 
-// isOrigin reports whether the record with the given lifecycle register came from a system. Usually the record ID shows the
-// origin, because it is derived from the original's local key. It does not if it is derived from a natural key, or if the local
-// key has changed. Every system of the site that shared or undeleted the record then counts as the origin.
+// isOrigin reports whether the record with the given lifecycle register came from a system. That system is called its origin
+// here, which is not the origin of a version. Usually the record ID shows the origin, because it is derived from the original's
+// local key. It does not if it is derived from a natural key, or if the local key has changed. Every system of the site that
+// shared or undeleted the record then counts as the origin.
 func isOrigin(t *txn.Txn, system string, lifecycle crdt.Key) (bool, error) {
 	for _, name := range t.SystemsForKey(lifecycle) {
 		sh, err := t.LoadShadow(name, lifecycle.Record)
@@ -42,7 +43,8 @@ func isOrigin(t *txn.Txn, system string, lifecycle crdt.Key) (bool, error) {
 	return life.Author.Site == t.Config.Site, err
 }
 
-// SetUnshared sets or clears a system's [crdt.UnsharedField] in key's record or entry.
+// SetUnshared sets or clears a system's [crdt.UnsharedField] in key's record or entry. That register is true while the system
+// no longer shares the record or entry.
 func SetUnshared(t *txn.Txn, system string, key crdt.Key, unshared bool) error {
 	key.Field = crdt.UnsharedField(t.Config.Site, system)
 	r, err := t.DesiredRegister(key)

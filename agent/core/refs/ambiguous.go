@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// This file finds ambiguous targets of references. A target is ambiguous if it has a rival: a second local record with the same
-// natural key, such as a second contact with the same e-mail address.
+// This file finds ambiguous targets of references. The target is the record that a reference points to. A target is ambiguous
+// if it has a rival: a second local record with the same natural key, such as a second contact with the same e-mail address.
 
 // rivalOf returns the key of a second local record in scope that has the natural key of the linked record id, or "". Which of
 // the two local records got the link depends on the order in which they were read, so no reference resolves to either record.
@@ -26,7 +26,8 @@ func rivalOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, error
 	return FindReplacement(t, system, p, id)
 }
 
-// FindReplacement returns an unlinked local record in scope that has the natural key of id, or "".
+// FindReplacement returns an unlinked local record in scope that has the natural key of the shared record id, or "". It uses
+// the index of unlinked records by the hash of their natural key.
 func FindReplacement(t *txn.Txn, system string, p *pact.Pact, id crdt.RecordID) (connectors.Key, error) {
 	values, ok, err := record.KeyValues(t, p, id, t.DesiredRegister)
 	if err != nil || !ok {

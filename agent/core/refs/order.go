@@ -24,6 +24,10 @@ import (
 // A record type precedes another type if its records can always be created first, because no chain of references leads back. A
 // reference is ordered if it is required, or if its target's type precedes the referrer's type. A reference is essential if it
 // is required, or is part of an item in a list.
+//
+// A plan.Place names a record in one system, either as a shared record by its ID, or as a local record by its key. A target is
+// underway while it is about to be linked, and has stalled when that is no longer so. A record's parent is, for example, the
+// epic of a story.
 
 const (
 	// maxCycleLength limits the search for a cycle of required references.
@@ -31,7 +35,7 @@ const (
 )
 
 // isUnderway reports whether the agent is about to link a record without anybody's help. That is so if the record is queued and
-// not missing, has an open write, or has a quiet hold for a reference or for a refused create.
+// its last read has not reported it missing, has an open write, or has a quiet hold for a reference or for a refused create.
 func isUnderway(t *txn.Txn, p plan.Place) (bool, error) {
 	state, queued, err := waits.LoadWork(t, p.System, p.Item)
 	if err != nil || queued && !state.Missing {
@@ -72,6 +76,7 @@ func firstMissingTarget(t *txn.Txn, referrer plan.Place) (*dependency, error) {
 			if err != nil {
 				return nil, err
 			}
+			// The target exists here, and is neither out of scope nor restricted.
 			if key != "" && !unshared {
 				continue
 			}
@@ -140,7 +145,7 @@ func isLeftOut(t *txn.Txn, p plan.Place) (bool, error) {
 }
 
 // isNoLongerShared reports whether a shared record is unavailable as a target in p's system. That is so if the record is
-// deleted in the pact, if its origin or this system has stopped sharing it, or if this system leaves it out.
+// deleted in the pact, if the system that it came from or this system has stopped sharing it, or if this system leaves it out.
 func isNoLongerShared(t *txn.Txn, p plan.Place) (bool, error) {
 	if unshared, err := isUnshared(t, p.System, p.ID()); err != nil || unshared {
 		return unshared, err
@@ -184,6 +189,7 @@ func whyStalled(t *txn.Txn, referrer, target plan.Place) (string, error) {
 
 // leadsTo reports whether the create of from waits, directly or through other records, for the create of goal.
 func leadsTo(t *txn.Txn, from, goal plan.Place) (bool, error) {
+	// No chain of references leads back from a preceding type.
 	if t.PactOf(goal.System).Precedes(t.PactOf(from.System).Record) {
 		return false, nil
 	}
@@ -232,6 +238,7 @@ func UnsharedTargets(t *txn.Txn, rc *plan.Context) (unshared []plan.Place, first
 				}
 			}
 			mustWait := target.Underway || r.IsEssential()
+			// Every unshared target is listed, but only the first target that must be awaited is described.
 			if unshared = append(unshared, at); first != nil || !mustWait {
 				continue
 			}
@@ -265,6 +272,8 @@ func MissingTarget(t *txn.Txn, system string, id crdt.RecordID) (*plan.Dependenc
 		return nil, err
 	}
 	missing.Reason = d.target.Describe(t.PactOf(system).Target(d.Ref)) + ", which " + cmp.Or(reason, "is created first")
+	// The record waits until the target is linked. If the target is underway, the record is also woken when the target stalls,
+	// so that its hold can then give the reason.
 	if missing.Until, missing.Underway = []wait.Until{d.target.Until(wait.Linked)}, reason == ""; missing.Underway {
 		missing.Until = append(missing.Until, d.target.Until(wait.Stalled))
 	}

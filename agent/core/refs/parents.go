@@ -20,6 +20,8 @@ import (
 // read or shared. Some systems allow a cycle of parents. So the child does not wait if the parent already waits for the child,
 // directly or through other records.
 func isParentUnderway(t *txn.Txn, parent, child plan.Place) (bool, error) {
+	// Collect the child and all records that wait for it. A record that waits for a target which is on its way has a wait for
+	// that target's event wait.Stalled.
 	waiting := []plan.Place{child}
 	for i := 0; i < len(waiting) && i < maxRefWakeups; i++ {
 		rows, err := waiting[i].Until(wait.Stalled).First(t.Tx, maxRefWakeups)
@@ -148,6 +150,7 @@ func FollowParents(t *txn.Txn, system string, rec *connectors.Record) error {
 	if err != nil {
 		return err
 	}
+	// The children to wake are those that last saw the parent in the opposite state.
 	children, more, err := Following{Parent: rec.Key, IsShared: !isShared}.until(system).End(t.Tx, maxRefWakeups)
 	for i := 0; err == nil && i < len(children); i++ {
 		var child plan.Place

@@ -19,6 +19,9 @@ import (
 // reference is the referrer, and the record that it points to is the target. For example, an order waits for the event
 // wait.Linked of its customer. A referrer that waits quietly also waits for wait.Stalled, which means that the target is no
 // longer on its way.
+//
+// To wake a referrer is to queue it again. A plan.Place names a record in one system, either as a shared record by its ID, or
+// as a local record by its key.
 
 // maxRefWakeups limits the referring records that one step enqueues for one target.
 const maxRefWakeups = 1000
@@ -93,8 +96,9 @@ func WakeByID(t *txn.Txn, system string, id crdt.RecordID) (more bool, err error
 	return wakePending(t, plan.SharedPlace(system, id).Until(wait.Linked))
 }
 
-// WakeReaders enqueues the records whose expressions read the shared record of key, which has changed. It enqueues at most
-// maxRefWakeups records for each system. The remaining records get the change with their next read.
+// WakeReaders enqueues the records whose expressions read the shared record of key, which has changed. An expression is a
+// formula in a binding, and may use fields of the records that a record refers to. It enqueues at most maxRefWakeups records
+// for each system. The remaining records get the change with their next read.
 func WakeReaders(t *txn.Txn, key crdt.Key) error {
 	for _, system := range t.SystemsForKey(key) {
 		if len(t.Config.Systems[system].Derived) == 0 {
@@ -127,9 +131,9 @@ func WakeReferrers(t *txn.Txn, system string, sh *shadow.Record) error {
 	return nil
 }
 
-// WakeIfStalled must be called after a work item was processed. If the item's record is not on its way to being linked, it
-// enqueues the referrers that wait quietly for the record. Each referrer then goes on without the record, or alerts an
-// operator.
+// WakeIfStalled must be called after a work item, which is a queued record, was processed. If the item's record is not on its
+// way to being linked, it enqueues the referrers that wait quietly for the record. Each referrer then goes on without the
+// record, or alerts an operator.
 func WakeIfStalled(t *txn.Txn, system string, it model.Item) error {
 	target := plan.Place{System: system, Item: it}
 	if !IsTarget(t, system) {
@@ -158,8 +162,9 @@ func IsTarget(t *txn.Txn, system string) bool {
 	return t.Referenced(system).ByRef || slices.ContainsFunc(plan.MappedRefs(&t.Env, p, system), func(r plan.MappedRef) bool { return p.Target(r.Ref) == p.Record })
 }
 
-// childOrder marks a referrer as a child of its target. A child has a second wait for wait.Linked, which is stored with this
-// order.
+// childOrder shows that a referrer is a child of its target, as a story is of its epic. The waits for one event are sorted by a
+// number, their order, which is 0 for an ordinary referrer. A child has a second wait for wait.Linked with this order, so
+// [IsAwaited] finds a child without a scan.
 const childOrder = 1
 
 // IsAwaited reports whether a child, or a record of another type, refers to an unlinked local record.
@@ -168,6 +173,7 @@ func IsAwaited(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	if children, err := until.From(t.Tx, childOrder, 1); err != nil || len(children) > 0 {
 		return err == nil, err
 	}
+	// A subject begins with the referrer's system, and each record type has its own system.
 	return until.Any(t.Tx, func(subject string) bool { return table.Key(subject).Text(0) != system })
 }
 

@@ -21,6 +21,10 @@ import (
 // So every foreign key and every ordered reference that was read or written is indexed by its target. A reference is ordered if
 // its target is created before the referrer; see [plan.IsOrdered]. An entry of the index is checked only when its target is to
 // be deleted, and is dropped then if it is outdated.
+//
+// A plan.Place names a record in one system, either as a shared record by its ID, or as a local record by its key. A reference
+// is indexed under the local key of its target. A foreign key, which is a column with the primary key of another row, is
+// indexed under a hash of that key.
 
 // IndexTargets indexes the ordered references and the foreign keys of the linked record in rc.
 func IndexTargets(t *txn.Txn, rc *plan.Context) error {
@@ -95,12 +99,14 @@ func findReference(t *txn.Txn, referrer, target plan.Place) (none plan.Place, er
 	if p == nil {
 		return none, nil
 	}
-	// In a cycle, a referrer that is deleted in the pact does not count. Otherwise the deletes would wait for each other.
+	// If the two record types may refer to each other in a cycle, a referrer that is deleted in the pact does not count.
+	// Otherwise the deletes would wait for each other.
 	if !p.Precedes(t.PactOf(target.System).Record) {
 		if deleted, err := isDeleted(t, referrer); err != nil || deleted {
 			return none, err
 		}
 	}
+	// An open write may be setting a reference that the shadow does not show yet.
 	if in, err := intents.Load(t, referrer.System, referrer.ID()); err != nil || in != nil {
 		return referrer, err
 	}

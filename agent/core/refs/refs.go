@@ -16,6 +16,9 @@
 // updated later. Each unresolved reference is stored, and [WakeReferrers] enqueues the referrer once the target is synced.
 // Deletes follow the reverse order; see [FindReferrer].
 //
+// A [plan.Place] names a record in one system, either as a shared record by its ID, or as a local record by its key. A merge joins
+// two shared records that describe the same thing, such as two contacts for one person.
+//
 // The package owns table.Referrers and table.UnlinkMarks.
 //
 // Within agent, it may import store/..., effect, intents, model, plan, record, txn and waits.
@@ -87,6 +90,8 @@ func liveKeyOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, err
 // IsLocalRecordGone reports whether a linked local record is known to be deleted or missing.
 func IsLocalRecordGone(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	h, ok, err := waits.LoadHold(t, system, sh.ID, "")
+	// A detached link is a link whose local record was deleted. The two holds mean that the record is missing, or that its
+	// delete waits because it may have moved.
 	return sh.State().IsDetached() || ok && (h.Code == model.CodeNotFound || h.Code == model.CodeMaybeMoved), err
 }
 
@@ -104,8 +109,8 @@ func localTargets(t *txn.Txn, system string, r plan.MappedRef, local map[string]
 	return targets
 }
 
-// Resolve returns what a reference from referrer to the record at resolves to. A local record that is not shared counts as
-// underway (about to be linked) if [Request] would have it read.
+// Resolve returns what a reference from referrer resolves to. The argument at names the reference's target. A local record that
+// is not shared counts as underway (about to be linked) if [Request] would have it read.
 func Resolve(t *txn.Txn, at, referrer plan.Place) (target plan.Target, err error) {
 	if at.IsShared() {
 		if target.ID, target.Key, err = localKeyOf(t, at.System, at.ID()); err != nil {
@@ -118,6 +123,7 @@ func Resolve(t *txn.Txn, at, referrer plan.Place) (target plan.Target, err error
 	} else if target.ID, err = resolveKey(t, at.System, at.Item.Key()); err != nil || !target.ID.IsZero() {
 		return target, err
 	}
+	// The reference does not resolve. The rest finds out why, and whether waiting will help.
 	if target.Ambiguity, err = whyAmbiguous(t, at); err != nil {
 		return target, err
 	}
@@ -172,11 +178,13 @@ func Request(t *txn.Txn, r plan.RequestTarget) error {
 		return err
 	}
 	if r.IsParent {
+		// A second wait notes that the referrer is a child of the target; see [IsAwaited].
 		if err := target.Until(wait.Linked).At(childOrder, subjectOf(r.Referrer)).Put(t.Tx, nil); err != nil {
 			return err
 		}
 	}
 	state, queued, err := waits.LoadWork(t, target.System, target.Item)
+	// Issued means that a read of the target is in flight already.
 	if err != nil || state.Issued {
 		return err
 	}

@@ -11,6 +11,9 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// This file handles writes that a system may have refused because of a reference. The target is the record that a reference
+// points to.
+
 // ReleaseTargets retries the refused writes of the records that the changed record id refers to. A system
 // may refuse to close a parent, for example, until its child is closed.
 func ReleaseTargets(t *txn.Txn, system string, id crdt.RecordID) error {
@@ -29,9 +32,12 @@ func ReleaseTargets(t *txn.Txn, system string, id crdt.RecordID) error {
 	return nil
 }
 
-// ExplainRefusal sets facts.TargetMissing and facts.Arrived for in, a create that the system has refused. It examines the
-// optional references that the create left out, because a system may require such a reference for some records, such as the
-// parent of a subtask. blamed is the local field that the system's error names.
+// ExplainRefusal sets facts.TargetMissing and facts.Arrived for the intent in, a create that the system has refused. It
+// examines the optional references that the create left out, because a system may require such a reference for some records,
+// such as the parent of a subtask. blamed is the local field that the system's error names.
+//
+// TargetMissing is true if the error names such a reference, or if its target is about to be created. Arrived is such a
+// reference whose target has been linked since the create began.
 func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, blamed string, facts *plan.RefusedReferences) error {
 	p, b := t.PactOf(system), t.BindingOf(system)
 	for _, r := range plan.MappedRefs(&t.Env, p, system) {
@@ -39,6 +45,8 @@ func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, blamed string, f
 		if err != nil {
 			return err
 		}
+		// Only a single reference that the create lacked counts. CodeDeferred means that the field was left out on purpose
+		// after an earlier refusal, to be written later.
 		if r.Field.Type != pact.TypeRef || in.Fields.Has(r.Field.Name) || h.Code == model.CodeDeferred {
 			continue
 		}
@@ -53,6 +61,7 @@ func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, blamed string, f
 		switch target, err := Resolve(t, plan.SharedPlace(plan.TargetSystem(&t.Env, p, system, r.Ref), ids[0]), plan.Place{}); {
 		case err != nil:
 			return err
+		// The target is out of scope or restricted here, so waiting does not help.
 		case target.Unshared:
 		case target.Key != "":
 			facts.Arrived = h.Field

@@ -14,6 +14,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file translates references in advance for the rules of the stages. The pact names a reference's target by record ID, and
+// a system names it by local key. A plan.Place is either of these names, together with a system. A model.Tuple has the local
+// values that one field of the pact maps to.
+
 // LoadTargets resolves every reference that the rules may come across for the record p.ID, and adds the results to p.Targets.
 // The rules cannot use the store, so it resolves all candidates in advance: the references in rec and its history, and the
 // references in the record's registers, shadow, writes and conflicts. rec is the local record as it was read, or nil.
@@ -44,7 +48,8 @@ func LoadTargets(t *txn.Txn, p *plan.FieldPlanner, rec *connectors.Record) error
 	return nil
 }
 
-// writesOf returns all writes of the record that a rule may look at.
+// writesOf returns all writes of the record that a rule may look at: the open write, a write that was set aside, the last
+// write, and the unconfirmed writes, which may still take effect.
 func writesOf(p *plan.FieldPlanner) []*plan.Intent {
 	r := p.Record(p.ID)
 	return slices.DeleteFunc(append([]*plan.Intent{r.Write, p.Suspended, p.LastWrite}, r.Unconfirmed...), func(in *plan.Intent) bool { return in == nil })
@@ -81,6 +86,7 @@ func localValues(p *plan.FieldPlanner, field *pact.Field, rec *connectors.Record
 // sharedValues returns the records that the reference r points to in the versions of its field that are still known.
 func sharedValues(p *plan.FieldPlanner, r plan.MappedRef) (ids []crdt.RecordID) {
 	add := func(v value.Value) { ids = append(ids, lists.Map(r.ValuesIn(v), plan.RecordIDOf)...) }
+	// Each element of a set is stored as a field of its own, in a shadow and in a write.
 	addElement := func(f crdt.Field, local value.Value) {
 		if set, isElement := f.ElementOf(); isElement && set == r.Field.Name {
 			text, _ := plan.DecodeElementValue(local)
@@ -89,11 +95,13 @@ func sharedValues(p *plan.FieldPlanner, r plan.MappedRef) (ids []crdt.RecordID) 
 	}
 	registers := p.Registers(p.KeyOf(p.ID, ""))
 	for _, f := range registers.Fields(func(f crdt.Field) bool { return p.Pact.FieldOf(registers.Key.Sibling(f)) == r.Field.Name }) {
+		// Desired includes the agent's ops in the outbox, and Delivered is the version in the local feed.
 		for _, version := range []crdt.Register{registers.Desired(f), registers.Delivered(f)} {
 			v, _ := p.Readable(&version)
 			add(v)
 		}
 	}
+	// These are the conflicts that this agent's edits have lost.
 	for _, c := range p.Lost {
 		if p.Pact.FieldOf(c.Loser.Key) == r.Field.Name {
 			add(c.Value)

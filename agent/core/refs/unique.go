@@ -51,6 +51,7 @@ func uniqueValues(t *txn.Txn, system string, local func(crdt.Field) map[string]v
 			}
 			parts = append(parts, value.Text(string(f)), v)
 		}
+		// Each field adds its name and its value, so this is true if no field was left out.
 		if len(parts) == 2*len(fields) {
 			all = append(all, uniqueValue{fields, plan.SharedPlace(system, t.NaturalID(p, parts))})
 		}
@@ -58,8 +59,8 @@ func uniqueValues(t *txn.Txn, system string, local func(crdt.Field) map[string]v
 	return all
 }
 
-// ClaimUniqueValues is called for in, a create that the system has refused. Each row that has offered one of the create's
-// unique values is asked to give up that value.
+// ClaimUniqueValues is called for the intent in, a create that the system has refused. Each row that has offered one of the
+// create's unique values is asked to give up that value.
 func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
 	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return in.Fields.Get(f).Writes.Map() }) {
 		offers, _, err := u.place.Until(wait.Claimed).End(t.Tx, maxRefWakeups)
@@ -74,6 +75,7 @@ func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
 			if err := Await(t, u.place.Until(wait.Freed), holder); err != nil {
 				return err
 			}
+			// The row's delayed delete is tried again without its backoff, and then finds the claim.
 			if err := waits.ResetBackoff(t, system, holder.Item); err != nil {
 				return err
 			}
