@@ -39,6 +39,7 @@ func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string
 			out.Result = result
 		}
 	}
+	// An empty result means that the command has succeeded and has changed something.
 	if rec != nil && out.Result == (effect.CommandResult{}) {
 		if err := pipeline.IngestRecord(t, system, rec, plan.ReadInfo{ClockAhead: ahead}); err != nil {
 			return out, err

@@ -49,6 +49,7 @@ func DryRunShare(tx store.Tx, cfg *model.Config, systems DryRunSystems, req even
 			var answers []event.Event
 			switch e := eff.(type) {
 			case effect.Wake:
+				// Each Woken advances the clock by at least a second, so that the run ends.
 				wake = min(wake, max(e.AtMillis, now+time.Second.Milliseconds()))
 			case effect.Publish:
 				answers, err = hub.accept(e.Pact, now)

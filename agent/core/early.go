@@ -18,8 +18,10 @@ import (
 
 // Usually a write starts only after its step has committed, so that its intent survives a crash. An early write starts before
 // that commit, while the driver is still storing the step. This is allowed only for a table with a log, and only for changes from
-// the feed, which the hub can send again. The driver first commits one small row that lists the intents (NoteEarlyWrites). After
-// a crash, recoverEarlyWrites restores the intents from that row.
+// the feed, which the hub can send again. The driver first commits one small row to the agent's store, which lists the intents
+// (NoteEarlyWrites). After a crash, recoverEarlyWrites restores the intents from that row.
+//
+// A table with a log is a database table whose changes the agent reads from the database's log; see connectors.Capabilities.Log.
 
 // Buffer returns a transaction on top of tx, in which several steps share their decoded rows. Flush writes them to tx.
 func Buffer(tx store.Tx) *table.Buffer { return table.BufferOf(tx) }
@@ -43,6 +45,8 @@ func MayCauseEarlyWrites(cfg *model.Config, ev event.Event) bool {
 // MayStartEarly reports whether a write may start before its step is committed. The caller must pass the write to NoteEarlyWrites
 // first. All steps of the transaction so far must have handled batches of the feed, which the hub can send again.
 func MayStartEarly(cfg *model.Config, w effect.Write) bool {
+	// Only plain creates and updates qualify. The write must not set or replace a value that is too large for an op, and must not
+	// add to a number.
 	kind := w.Write.Kind
 	return cfg.Systems[w.System].Capabilities.Log && (kind == connectors.WriteCreate || kind == connectors.WriteUpdate) &&
 		len(w.Large)+len(w.Replaced)+len(w.Write.Deltas) == 0
@@ -81,6 +85,7 @@ func recoverEarlyWrites(t *txn.Txn) error {
 	return intents.EarlyWrites.Range().Scan(t.Tx, func(key table.Key, row []intents.EarlyWrite) error {
 		for _, w := range row {
 			in, system := w.Intent, w.System
+			// The lost step had also advanced the counter of intent IDs. The ID must not be used again.
 			t.Self.NextIntent = max(t.Self.NextIntent, in.ID)
 			if err := intents.Save(t, system, in); err != nil {
 				return err

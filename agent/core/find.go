@@ -15,9 +15,11 @@ import (
 func handleFound(t *txn.Txn, e event.Found) error {
 	system := e.System
 	in, err := intents.LoadByRef(t, system, e.Intent)
+	// Ignore the result if the intent has been closed or has changed its state meanwhile.
 	if err != nil || in == nil || in.State != plan.IntentLookingUp {
 		return err
 	}
+	// The lookup is over. The create is in doubt again until pipeline.Found has judged the result.
 	in.State = plan.IntentInDoubt
 	if err := waits.AddInFlight(t, system, model.CallFind, -1); err != nil {
 		return err

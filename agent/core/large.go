@@ -46,6 +46,7 @@ func LocateLargeValue(tx store.Tx, cfg *model.Config, key crdt.Key, site crdt.Si
 	if large.Value, _ = txn.ReadableValue(t, p, &r); large.Value.Kind() != value.KindLarge {
 		return large, false, nil
 	}
+	// This site's own version is always served. A partner's version needs a linked record that syncs and sends the field.
 	ok = r.Op.Author.Site == cfg.Site
 	for _, system := range t.SystemsForKey(key) {
 		sh, linked, err := localfeed.Shadow(tx, system, key.Record)

@@ -15,6 +15,10 @@ import (
 // When the feed changes a shared record, the step offers that record to each system that must create or update it. This file
 // handles those offers at the end of the step. If a system is idle, the write starts at once, and needs no row in the work queue.
 // Otherwise the record is queued.
+//
+// The work queue has two lanes: the backlog for bulk loads, and the live lane for all other work. A system's capacity limits its
+// calls in flight, and the step's budget limits how much the step stores. An offer's Key is "" if the record has no local record
+// yet.
 
 // handleOffers starts the writes for the records that the feed has changed in this step, and queues the
 // records that must wait or be read.
@@ -39,6 +43,7 @@ func handleOffers(t *txn.Txn) error {
 			}
 		}
 		switch sys := t.Config.Systems[o.System]; {
+		// An update needs no read first if the system rejects every write that was planned from an outdated shadow.
 		case idle[o.System] && o.Key != "" && stages.CanWriteFromShadow(&sys.Capabilities):
 			updates = append(updates, o)
 		// A system without correlation keys gets one create at a time, so its creates go through the queue.
@@ -72,10 +77,12 @@ func canSkipQueue(t *txn.Txn, system string) (bool, error) {
 	if ready, err := isReady(t, system); err != nil || !ready {
 		return false, err
 	}
+	// A table may still have to get its links restored, or to wait for its turn in the first load.
 	return links.MayRead(t, system)
 }
 
-// isCaughtUp reports whether a system can start new work without overtaking a queued item.
+// isCaughtUp reports whether a system can start new work without overtaking a queued item. This is about the work queue, and not
+// about the feed's head.
 func isCaughtUp(t *txn.Txn, system string) (bool, error) {
 	if ok, err := canSkipQueue(t, system); err != nil || !ok {
 		return false, err

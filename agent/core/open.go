@@ -18,6 +18,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// This file handles event.Opened, the first event after the agent has started or has reloaded its configuration. In both cases
+// the results of earlier calls to the systems will not arrive anymore, so those calls are recovered.
+//
+// The seed is the agent's secret, from which it derives record IDs and the key of its link registers. Users know it as the
+// recovery key. The handshake is the first exchange with the hub for a pact, in which the agent learns the feed's head. An early
+// write is a write to a table that was started before its step was committed; see early.go.
+
 // handleOpened handles the start of the agent, or a reload of its configuration. It adopts the configuration, and recovers the
 // work that was in flight.
 func handleOpened(t *txn.Txn, e event.Opened) error {
@@ -27,6 +34,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 			return err
 		}
 	}
+	// This stores the intents of early writes that a crash has lost. recoverCalls below then marks those intents as in doubt.
 	if err := recoverEarlyWrites(t); err != nil {
 		return err
 	}
@@ -35,12 +43,15 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err != nil {
 			return err
 		}
+		// startProcess resets only the feeds that the store has. A new pact must wait for its handshake too.
 		if f.Epoch == 0 { // the feed was never read
 			f.Head = localfeed.HeadUnknown
 			if !firstStart && !e.Reload {
 				f.RestartMillis = t.Now
 			}
 		}
+		// The feed is read again if the fields of a natural key have changed, or if a storage limit that made the agent drop ops
+		// was raised.
 		if err := links.ReindexIfKeyChanged(t, t.Config.Pacts[name], &f); err != nil {
 			return err
 		}
@@ -50,6 +61,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := localfeed.PutFeed(t.Tx, name, f); err != nil {
 			return err
 		}
+		// The outbox notes which of its ops all systems of this agent already have. That may no longer be true.
 		o, err := t.Outbox(name)
 		if err != nil {
 			return err
@@ -60,6 +72,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 	}
 	announced := map[crdt.Pact]bool{}
 	for _, system := range t.Config.SystemNames() {
+		// The last argument is true if this new store replaces a lost store.
 		if err := intents.InitBackfillTimes(t, system, firstStart && t.Self.IsRecovered()); err != nil {
 			return err
 		}
@@ -72,7 +85,9 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := retryEverything(t, system); err != nil {
 			return err
 		}
-		// A reload may have changed the systems, which the lease lists. So each pact is announced again, once.
+		// A reload may have changed the systems, which the lease lists. Despite its name, AnnouncePauses publishes the pact's
+		// whole lease again if any part of it has changed, so one call for each pact is enough. After a start, the agent
+		// publishes the lease when it acquires it.
 		if name := t.BindingOf(system).Pact(); e.Reload && !announced[name] {
 			announced[name] = true
 			if err := feed.AnnouncePauses(t, system); err != nil {
@@ -91,6 +106,7 @@ func startProcess(t *txn.Txn, e event.Opened) error {
 	restartMillis := t.Now
 	if t.Self.Incarnation == 0 {
 		restartMillis = 0 // the first start
+		// A new store is generation 1. Its seed is random, unless the driver supplies a recovery key.
 		t.Self.Seed, t.Self.Generation = e.Entropy, 1
 		if e.Recovery != [32]byte{} {
 			t.Self.Seed = e.Recovery
@@ -100,8 +116,12 @@ func startProcess(t *txn.Txn, e event.Opened) error {
 			}
 		}
 	}
+	// Superseded is the incarnation of another copy of the agent that has taken over, or 0. If it is set here, an operator has
+	// asked this copy to take over again, so the new incarnation must exceed the other copy's.
 	supersededBy := t.Self.Superseded
+	// The new incarnation has not published a lease yet, and no other copy has superseded it.
 	t.Self.Leased, t.Self.Superseded = 0, 0
+	// The random nonce gives two copies of one store different incarnations.
 	nonce := binary.BigEndian.Uint16(e.Entropy[:])
 	if err := t.StartIncarnation(supersededBy, nonce); err != nil {
 		return err
@@ -123,8 +143,9 @@ func startProcess(t *txn.Txn, e event.Opened) error {
 	return nil
 }
 
-// recoverCalls requeues the reads and transfers that a system had in flight when the process
-// ended, and marks its writes in flight as ambiguous.
+// recoverCalls requeues the reads and transfers that a system had in flight before the start or the reload, and marks its writes
+// in flight as in doubt. It also queues the record of each open intent, so that a read or a lookup finds out what has become of
+// the write.
 func recoverCalls(t *txn.Txn, system string) error {
 	for _, name := range []string{system, table.TransferQueue(system)} {
 		if err := waits.RequeueIssued(t, name); err != nil {
@@ -147,7 +168,9 @@ func recoverCalls(t *txn.Txn, system string) error {
 }
 
 // clampRestartTime handles a clock that was set back to before the agent's last start, by moving the stored time of that start to
-// the present. Creates wait until some time after the start, and would otherwise wait too long.
+// the present. For up to 15 seconds after that time, the creates of records that were shared earlier wait, because the system's
+// search may not yet show a copy that the previous run has created. With a start time in the future, those creates would wait
+// until the clock has caught up.
 func clampRestartTime(t *txn.Txn, name crdt.Pact) error {
 	f, err := localfeed.GetFeed(t.Tx, name)
 	if err != nil || f.RestartMillis <= t.Now {

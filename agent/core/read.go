@@ -22,6 +22,10 @@ import (
 // This file handles the events by which the agent learns about local records. A poll (handleListed) or a webhook (handleHinted)
 // names a changed record, and usually just queues a read. handleObserved and handleReadFailed pass the result of that read to
 // package pipeline.
+//
+// A listing is a system's answer to a poll: pages of the records that have changed since a cursor. A revision is the system's own
+// version number of a record. A tombstone here is the stored note that a listing has reported a local key as deleted. The backlog
+// is the work queue's low-priority lane for bulk loads.
 
 // tableSweepDelay puts off the sweep that follows an expired cursor in a table. By then, event.Vanished has reported the deleted
 // rows. An earlier sweep would hold those rows as missing.
@@ -43,7 +47,8 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	if err != nil {
 		return err
 	}
-	// A fresh record goes ahead of the backlog. The records of the first listing are the backlog, so they are not fresh.
+	// A fresh record, which a user has just created or changed, goes to the front of the backlog. ListedMillis is 0 until the
+	// first listing has ended. The records of that listing are the bulk load, so they are not fresh.
 	fresh := st.ListedMillis != 0
 	past := !e.Until.IsZero()
 	synced, err := syncListed(t, &e)
@@ -70,6 +75,7 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 		if !e.Since.IsZero() {
 			waits.StartPast(st, e.Since)
 		}
+		// The listing is complete only up to the time at which its last page was requested.
 		if st.Cursor = e.Next; !e.More {
 			st.ListedMillis = t.Now - e.Elapsed.Milliseconds()
 		}
@@ -77,10 +83,12 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 		return err
 	}
 	if !e.More {
+		// Some systems do not list a record whose comment or file has changed, so a few records are read again in turn.
 		if err := transfers.Recheck(t, e.System); err != nil {
 			return err
 		}
 	}
+	// After an outage, all calls that back off are repeated. While only writes fail, one call is repeated as a test.
 	if e.Recovered {
 		err = retryEverything(t, e.System)
 	} else if e.Probe {
@@ -90,6 +98,7 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 		return err
 	}
 	switch {
+	// The cursor had expired, so deletions may have been missed. A sweep finds them.
 	case e.Rescan && t.Config.Systems[e.System].Capabilities.Table:
 		return scan.StartSweepBy(t, e.System, t.Now+tableSweepDelay.Milliseconds())
 	case e.Rescan:
@@ -102,6 +111,7 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 // records. It stops at the first record that the scheduler would not start now, and returns the number of items that it has
 // handled.
 func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
+	// The listed records may be older than a read or a write that the core has handled meanwhile.
 	if !e.Current {
 		return 0, nil
 	}
@@ -121,6 +131,7 @@ func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 		} else if known {
 			continue
 		}
+		// The record exists, so an earlier deletion of its key is obsolete.
 		if err := waits.DropTombstone(t, e.System, item.Key); err != nil {
 			return i, err
 		}
@@ -159,6 +170,7 @@ func canSyncListed(t *txn.Txn, system string, item connectors.Item) (bool, error
 	if item.Record == nil || item.Record.Deleted || item.Deleted != nil {
 		return false, nil
 	}
+	// A finding is a problem that the last sweep or verification has noted for the record. Only a read from the queue revises it.
 	if open, err := scan.HasOpenFinding(t, system, verified.Subject{Key: item.Key}); err != nil || open {
 		return false, err
 	}
@@ -179,7 +191,7 @@ func canSyncListed(t *txn.Txn, system string, item connectors.Item) (bool, error
 }
 
 // enqueueListed queues a read of a listed record, or stores the tombstone of a deleted record. It queues nothing if the revision
-// is synced already, or if the listing shows that the record is not shared and has no new command.
+// is synced already, or if the listing shows that the record is not shared and has no new command, such as /escalate in a note.
 //
 // If fresh is true, the record goes to the front of the backlog, unless it comes from the listing of the past.
 func enqueueListed(t *txn.Txn, e *event.Listed, item connectors.Item, fresh bool) error {
@@ -204,6 +216,7 @@ func enqueueListed(t *txn.Txn, e *event.Listed, item connectors.Item, fresh bool
 	if skip, err := pipeline.NeedsNoRead(t, system, item, t.Config.Systems[system].BackfillBefore); err != nil {
 		return err
 	} else if skip && !mayHaveCommand {
+		// The record may still count in the decision whether existing records are copied or linked.
 		return links.NoteUnread(t, system, item)
 	}
 	cause := model.CauseOther
@@ -236,13 +249,14 @@ func handleHinted(t *txn.Txn, e event.Hinted) error {
 	return nil
 }
 
-// handleObserved ingests the record that a Read returned, unless a write may have changed it since.
+// handleObserved takes the record that a Read returned through the stages, unless a write may have changed it since.
 func handleObserved(t *txn.Txn, e event.Observed) error {
 	if t.PactOf(e.System) == nil {
 		return nil
 	}
 	it := model.KeyItem(e.Record.Key)
 	state, err := waits.FinishRead(t, e.System, it)
+	// A stale read may be older than data that was synced while it was in flight. FinishRead has queued another read.
 	if err != nil || state.Stale {
 		return err
 	}
@@ -296,6 +310,7 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 	}
 	it := model.KeyItem(e.Key)
 	before, err := waits.FinishRead(t, e.System, it)
+	// As in handleObserved, an outdated read is ignored. FinishRead has queued another read.
 	if err != nil || before.Stale {
 		return err
 	}

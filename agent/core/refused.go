@@ -26,12 +26,14 @@ func retryAfterChanges(t *txn.Txn) error {
 		} else if !found {
 			continue
 		}
+		// Retry the refused writes of the records that the changed record refers to.
 		if err := refs.ReleaseTargets(t, n.System, n.Record); err != nil {
 			return err
 		}
 		if n.Kind != effect.NoticeEdit {
 			continue
 		}
+		// A user has just edited this field successfully, so try one of the refused writes of the same field in other records.
 		if err := waits.HintRefusals(t, n.System, false, string((&model.Hold{Field: n.Field}).PactField())); err != nil {
 			return err
 		}

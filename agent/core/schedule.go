@@ -22,6 +22,8 @@ import (
 // This file starts queued work at the end of each step. Each system has a queue of items. An item is a local record to read or
 // update, or a shared record to create. The queue has two lanes: the live lane for current changes, and the backlog for bulk work
 // such as a first listing. A system's capacity limits its calls in flight.
+//
+// A job is a scan that syncs records: a backfill, a resync or a rebind. A transfer reads or fetches the content of an attachment.
 
 // schedule starts the due work of the systems that ev concerns, and of the systems whose queues the step has changed. It skips
 // paused systems.
@@ -93,8 +95,8 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 	}
 }
 
-// isReady reports whether a system has what syncing a record requires: its pact, schema and keys, and
-// the feed.
+// isReady reports whether a system has what syncing a record requires: its pact, its schema, the pact's encryption keys, and a
+// local feed that has caught up.
 func isReady(t *txn.Txn, system string) (bool, error) {
 	position, err := localfeed.GetFeed(t.Tx, t.BindingOf(system).Pact())
 	if err != nil || !position.Ready() || t.PactOf(system) == nil || t.Config.Systems[system].SchemaPending {
@@ -118,6 +120,7 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if err := waits.AdvanceRestoreCheck(t, system, scan.RefreshPause); err != nil {
 		return err
 	}
+	// Records that both sides had before the sync may wait for the decision whether they are copied or linked.
 	if err := links.AdvanceExisting(t, system, func() (bool, error) { return scan.IsBackfilling(t, system) }); err != nil {
 		return err
 	}
@@ -131,9 +134,11 @@ func scheduleWork(t *txn.Txn, system string) error {
 			return err
 		}
 	}
+	// A table may still have to get its links restored, or to wait for its turn in the first load.
 	if ready, err := links.MayRead(t, system); err != nil || !ready {
 		return err
 	}
+	// Queue the rows that have waited for a listing of this system.
 	if err := links.AdvanceForeignKeys(t, system); err != nil {
 		return err
 	}
@@ -161,6 +166,7 @@ func startDueItems(t *txn.Txn, system string) (idle bool, err error) {
 		if st.Items == 0 {
 			return true, nil
 		}
+		// Keep the transaction small, and continue in the next step.
 		if started == waits.MaxStartsPerStep || t.BudgetExhausted() {
 			t.WakeAt(t.Now)
 			return false, nil
@@ -191,6 +197,7 @@ func pickNextItem(t *txn.Txn, system string, st *waits.SystemState) (model.Item,
 		return model.Item{}, 0, false, err
 	}
 	backlog, backlogDue, hasBacklog, err := waits.NextItem(t, waits.Backlog, system)
+	// A system without correlation keys gets one create at a time. The backlog waits while that create is in flight.
 	if err == nil && hasBacklog && backlog.Kind == model.ItemRecord {
 		hasBacklog, err = intents.CanStartCreate(t, system)
 	}
@@ -225,6 +232,7 @@ func startWorkItem(t *txn.Txn, system string, it model.Item) error {
 		return startRemoteRecord(t, system, it.ID(), state.Attempts, state.Priority(t.Now))
 	}
 	key := it.Key()
+	// Only the feed has asked for this record, so it may be written without a read.
 	if state.Cause == model.CauseFeed {
 		if err := waits.RemoveWork(t, system, it, state); err != nil {
 			return err
@@ -253,6 +261,7 @@ func startWorkItem(t *txn.Txn, system string, it model.Item) error {
 	if err != nil {
 		return err
 	}
+	// A linked record is expected to exist, unless the last read has missed it already.
 	t.AddEffect(effect.Read{
 		System: system, Key: key, Priority: state.Priority(t.Now), Listed: state.Cause == model.CauseListing, Expected: linked && !state.Missing,
 	})
@@ -278,6 +287,7 @@ func startRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uin
 	if err := pipeline.RunCreate(t, system, id, attempts, stages.Create); err != nil {
 		return err
 	}
+	// If the create is not on its way, the records that refer to this record must stop waiting for it.
 	if err := refs.WakeIfStalled(t, system, model.RecordItem(id)); err != nil {
 		return err
 	}
@@ -288,5 +298,6 @@ func startRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uin
 			added[i] = w
 		}
 	}
+	// If a sweep or a verification has reported the record as missing, judge it again.
 	return scan.ReviseUncreated(t, system, id)
 }

@@ -107,7 +107,8 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 
 // UnfinishedWork lists the work of a system that has begun and not ended: reads and transfers in flight, and records that wait
 // for another attempt. The result maps a name, such as "record 1042", to the item's [waits.WorkState.Reason]. Work that a hold
-// explains is left out. UnfinishedWork looks at no more than limit items of each queue.
+// explains is left out, unless the hold only records the effect of a setting, such as a size limit. UnfinishedWork looks at no
+// more than limit items of each queue.
 func UnfinishedWork(t *txn.Txn, system string, limit int) (map[string]string, error) {
 	reasons := map[string]string{}
 	files, err := waits.Unfinished(t.Tx, table.TransferQueue(system), limit)
@@ -153,8 +154,8 @@ func recordOfItem(t *txn.Txn, system string, it model.Item) (name string, id crd
 }
 
 // WaitingRecords returns the records among ids that have an open write or wait in the system's queue, and have no hold. If ids
-// has no such record, it looks for such records at the front of the queue's live lane instead. Its cost does not depend on the
-// number of records in the store.
+// has no such record, it looks for such records at the front of the queue's live lane instead. That lane has all work except for
+// bulk loads. Its cost does not depend on the number of records in the store.
 func WaitingRecords(tx store.Tx, system string, ids []crdt.RecordID, nowMillis int64) ([]crdt.RecordID, error) {
 	tx = table.BufferOf(tx) // each record needs the same rows
 	isWaiting := func(id crdt.RecordID) (bool, error) {
@@ -221,6 +222,7 @@ func Query[T any](tx store.Tx, cfg *model.Config, system string, fn func(*txn.Tx
 // pairs of records again, because the sync may yet find this record's link.
 func MayHaveLostLink(tx store.Tx, config *model.Config, system string, key connectors.Key) (bool, error) {
 	t := txn.New(tx, config, 0)
+	// ConnectedMillis is 0 only in a store that replaces a lost store.
 	if times, err := intents.LoadBackfillTimes(t, system); err != nil || times.ConnectedMillis != 0 {
 		return false, err
 	}
@@ -233,6 +235,8 @@ func MayHaveLostLink(tx store.Tx, config *model.Config, system string, key conne
 		if err != nil {
 			return false, err
 		}
+		// Links may still be found in three ways: by the first listing of a system whose records have no natural key, by a
+		// pending search for the originals of copies that have lost their links, or by a sweep that has not ended.
 		awaitsFirstScan := t.IsGuarded(name) && !st.InitialScanDone
 		if awaitsFirstScan || st.SeeksOriginals || sweep.Open() {
 			return false, errors.New("the restored sync is still finding its pairs")

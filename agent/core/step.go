@@ -104,6 +104,7 @@ func handleEvent(t *txn.Txn, ev event.Event) error {
 
 // dispatchEvent passes any event except Opened to its handler.
 func dispatchEvent(t *txn.Txn, ev event.Event) error {
+	// A result that arrives after its system was paused only ends its call. The record is read again after the pause.
 	ev, err := scan.DeferIfPaused(t, mergeAsDelete(t, ev))
 	if err != nil {
 		return err
@@ -140,6 +141,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		if err := handleObserved(t, e); err != nil {
 			return err
 		}
+		// If the record is not on its way to being linked, the records that refer to it must stop waiting for it.
 		return refs.WakeIfStalled(t, e.System, model.KeyItem(e.Record.Key))
 	case event.ReadFailed:
 		if err := handleReadFailed(t, e); err != nil {
@@ -212,7 +214,8 @@ func answer[E any](t *txn.Txn, command E, handle func(*txn.Txn, E) (effect.Comma
 	return err
 }
 
-// handleResults handles several results of calls in one step. Each result gets a write budget of its own.
+// handleResults handles several results of calls in one step. Each result gets a write budget of its own, which limits how much
+// is stored for one record.
 func handleResults(t *txn.Txn, e event.Results) error {
 	if err := preloadCreated(t, e.Events); err != nil {
 		return err
@@ -247,6 +250,7 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 	case event.EraseCommand:
 		p = t.Config.Pacts[e.Record.Pact]
 	case event.ResolveHoldCommand:
+		// Of the answers to a hold, only skipping a conflict counts as a command that emits an op.
 		if h, _, err := waits.LoadHold(t, e.System, e.Record, e.Field); err != nil || !e.Skip || !h.IsConflict() {
 			return false, err
 		}

@@ -20,6 +20,9 @@ import (
 // This file handles what only database tables need. Rows can vanish without a listed deletion (handleVanished), and a table can
 // be restored from a backup (handleRestoreChecked). One statement can also empty the table or edit most rows. CompareSample
 // measures that on a random sample of rows, before the changes are listed.
+//
+// A key space is a period in which a table has not reused its keys; TRUNCATE, for example, may begin a new one. A first load
+// shares the rows that a table had when its sync began.
 
 // handleVanished treats rows that are proven absent as listed deletions.
 //
@@ -34,6 +37,8 @@ func handleVanished(t *txn.Txn, e event.Vanished) error {
 	if err != nil {
 		return err
 	}
+	// After a lost store, a link is presumed if it was rebuilt from the table's position, and no read has confirmed it. If the
+	// log has a change of each row (e.Logged), the rows did exist.
 	doubtful := e.Restored
 	for i := 0; i < len(e.Keys) && !doubtful && !e.Logged; i++ {
 		if doubtful, err = links.IsPresumed(t, e.System, e.Keys[i]); err != nil {
@@ -67,6 +72,7 @@ func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
 		return waits.UpdateSystemState(t, e.System, func(st *waits.SystemState) { st.Restore.SinceMillis = t.Now })
 	}
 	st, err := waits.LoadSystemState(t.Tx, e.System)
+	// Both the search for absent rows and the last listing must be newer than the start of the check.
 	if err != nil || e.BeganMillis < since || st.ListedMillis < since {
 		return err
 	}
@@ -158,6 +164,7 @@ func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec
 // editedFields returns the fields that the binding sends and that differ from their shadows. A field does not count if its column
 // was dropped and added again.
 func editedFields(b model.Binding, sh *shadow.Record, rec *connectors.Record) []crdt.Field {
+	// A table's columns are numbered in the order in which they were added. A number above the shadow's is a newer column.
 	recreated := func(local string) bool { return sh.FieldSerial != 0 && rec.FieldSerials[local] > sh.FieldSerial }
 	return lists.Filter(b.Fields(), func(f crdt.Field) bool {
 		old, locals := sh.Field(f).Observed, b.Locals(f)

@@ -19,6 +19,7 @@ import (
 func handleWritten(t *txn.Txn, e event.Written) error {
 	system := e.System
 	in, err := intents.LoadByRef(t, system, e.Intent)
+	// Ignore the result if the intent has been closed or has changed its state meanwhile.
 	if err != nil || in == nil || in.State != plan.IntentInFlight {
 		return err
 	}
@@ -34,12 +35,14 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 	if e.Fault != nil {
 		return nil
 	}
+	// If the last sweep or verification has found a problem with the record, queue the record so that it is judged again.
 	return scan.RecheckRecord(t, system, in.Record) // not every write is followed by a read
 }
 
 // loseResult handles an open write whose result the core will not process, because the agent has restarted or the binding was
-// removed. A write that was in flight is in doubt from then on. The delete of a duplicate and an unsubscribe are simply dropped,
-// because the agent plans them again if they are still needed.
+// removed. A write that was in flight is in doubt from then on. Two kinds of writes are simply dropped, because the agent plans
+// them again if they are still needed. One deletes a duplicate, which a create has left by taking effect after its retry. The
+// other writes an unsubscribe, such as a contact's opt-out from e-mail, to a local record that is not linked.
 func loseResult(t *txn.Txn, system string, in *plan.Intent) error {
 	switch {
 	case in.DeletesDuplicate():

@@ -53,8 +53,8 @@ const (
 	NoticeSharedAccount NoticeKind = "shared_account"
 	// NoticeOverwritten means that the agent overwrites a local value that it has not shared. Code is the reason.
 	NoticeOverwritten NoticeKind = "overwritten"
-	// NoticeOversize means that a local file is not sent, because it is too large or belongs to no shared text. Code says which
-	// reason applies. The file's hold may be quiet.
+	// NoticeOversize means that a local file is not sent, because it is too large, or because no shared comment or description
+	// shows it. Code says which reason applies. The file's hold may be quiet.
 	NoticeOversize NoticeKind = "oversize"
 	// NoticeRestricted means that a record in scope is not shared, because it is restricted. Its hold is quiet.
 	NoticeRestricted NoticeKind = "restricted"

@@ -87,8 +87,8 @@ const (
 // RefusedEraseDenied refuses an event.EraseCommand of a site that only reads.
 const RefusedEraseDenied = "erase.denied"
 
-// RefusedNoHandshake refuses a command that would emit an op before the first handshake after a
-// start. The store may have been restored from a backup, and only the hub can reveal that.
+// RefusedNoHandshake refuses a command that would emit an op before the first handshake with the hub after a start. The store may
+// have been restored from a backup, and only the hub can reveal that.
 const RefusedNoHandshake = "agent.hub_unreachable"
 
 // Codes of refusals of an event.LinkCommand.

@@ -9,6 +9,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file has the events by which an operator's commands reach the core. In all of them, By names the operator, and Reason is
+// the operator's own explanation.
+//
+// A scan walks all records of a system. A job is a scan that syncs them: a backfill shares existing records, a resync reads the
+// linked records again, and a rebind applies a changed binding. A verification only compares the records with the pact. A plan
+// previews a binding that is not active yet.
+
 // ResolveBrakeCommand releases or discards the changes that a brake holds. One event handles one batch of holds, and produces an
 // effect.ResolveBrakeResult with the cursor for the next batch. The last batch disengages the brake.
 type ResolveBrakeCommand struct {
@@ -163,7 +170,7 @@ type PairCommand struct {
 	// SinceMillis, unless zero, is when the other tool stopped. Later entries are synced.
 	SinceMillis int64
 	// OtherSystem and OtherKey name the other record of the pair, if that record is in a system of this agent and is not shared
-	// yet. The agent then adopts the pair, as it does the links of an earlier sync.
+	// yet. The agent then links the two records to each other, as it does with the pairs that an earlier sync has left.
 	OtherSystem string
 	OtherKey    connectors.Key
 	// ByAgent is true if an agent has created one of the two records. The entries that the agent has copied can then be

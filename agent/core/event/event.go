@@ -12,6 +12,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// A listing is a system's answer to a poll: pages of the records that have changed since a cursor. A revision is the system's own
+// version number of a record. A scan walks all records of a system, as for a backfill or a sweep. A call backs off if it has
+// failed and waits for its retry.
+
 // Event is an input of Step. Every event carries the driver's clock in Unix milliseconds. The clock
 // may go backward, which costs precision but loses no data. The caller must not modify an event
 // until Step returns.
@@ -26,8 +30,8 @@ type Opened struct {
 	NowMillis int64
 	// Entropy must be 32 fresh random bytes.
 	Entropy [32]byte
-	// Recovery is the secret seed for a new store. If it is zero, Entropy is used instead. A given seed is normally the
-	// txn.RecoveryKey of a lost store, which the new store replaces.
+	// Recovery is the seed for a new store, which is the secret from which the agent derives record IDs and keys. If it is zero,
+	// Entropy is used instead. A given seed is normally the txn.RecoveryKey of a lost store, which the new store replaces.
 	Recovery [32]byte
 	// RecoveryUnused is true if no store is known to have used Recovery. The new store then counts as the agent's first, unless
 	// the hub turns out to have ops of this agent.
@@ -309,9 +313,8 @@ type Planned struct {
 // Now implements Event.
 func (e Planned) Now() int64 { return e.NowMillis }
 
-// SyncRequested asks to sync one local record now. The record is read, and is shared even if its
-// system is manual or it is older than System.BackfillBefore. The binding's scope, restrictions and
-// brakes still apply.
+// SyncRequested asks to sync one local record now. The record is read, and is shared even if its system shares records only on
+// request (System.Manual), or it is older than System.BackfillBefore. The binding's scope, restrictions and brakes still apply.
 type SyncRequested struct {
 	NowMillis int64
 	System    string

@@ -4,6 +4,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file has the events that come from the hub. A seq is the sequence number of an op among the ops of its author.
+
 // AuthorState is what a hub knows about one author's ops in one pact. An author is one incarnation of an agent.
 type AuthorState struct {
 	Author   crdt.Author
@@ -38,8 +40,8 @@ type FeedBatch struct {
 	NowMillis int64
 	Pact      crdt.Pact
 	// Entries are the registers, each with its origin. The driver must have checked them with Keyring.Verify, and must have
-	// moved the ops that failed to Unverified. Ops from a batch that the driver has found in the outbox need neither the check
-	// nor a digest. The driver may set Op.Opened, so that the step need not decrypt the op.
+	// moved the ops that failed to Unverified. Ops from a batch that the driver has found in the outbox are the agent's own, and
+	// need neither the check nor a digest. The driver may set Op.Opened, so that the step need not decrypt the op.
 	Entries    []crdt.Register
 	Unverified []UnverifiedOp
 	// Cursor is the position after the batch, and Head is the feed's head at that time. The feed is

@@ -15,6 +15,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// An intent is open from the start of its write until a read shows the outcome. A record has at most one open intent, so the
+// record's ID is the intent's key in the store. An intent awaits the driver while its write or its lookup is in flight.
+
 // Load returns the open intent of a record, or nil. All callers get the same object, so a caller that changes the intent must
 // Save or Delete it.
 func Load(t *txn.Txn, system string, record crdt.RecordID) (*plan.Intent, error) {
@@ -87,9 +90,9 @@ func List(tx store.Tx, system string) ([]*plan.Intent, error) {
 	return openIntents.Range(system).List(tx)
 }
 
-// CanStartCreate reports whether a create may start now. A system without correlation keys allows only one create at a time, so
-// the result is false while such a system has a create in flight. The queued creates keep their order meanwhile, and continue
-// when the result arrives.
+// CanStartCreate reports whether a create may start now. A system without correlation keys allows only one create at a time,
+// because no key would tell which create has made which record. So the result is false while such a system has a create in
+// flight. The queued creates keep their order meanwhile, and continue when the result arrives.
 func CanStartCreate(t *txn.Txn, system string) (bool, error) {
 	if t.Config.Systems[system].Capabilities.Correlation {
 		return true, nil

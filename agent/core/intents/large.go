@@ -13,7 +13,7 @@ import (
 
 // addLargeValues tells the driver about the values of a write that are too large for an op. It sets e.Large to the large values
 // that the intent writes, whose content the driver must fetch. It sets e.Replaced to the fields whose large values the intent
-// overwrites or deletes, whose content the driver must keep.
+// overwrites or deletes, whose content the driver must keep for a restore or an undo. No op has that content.
 func addLargeValues(t *txn.Txn, in *plan.Intent, e *effect.Write) error {
 	b := t.BindingOf(e.System)
 	replace := func(f crdt.Field, before model.Tuple) {
@@ -29,6 +29,8 @@ func addLargeValues(t *txn.Txn, in *plan.Intent, e *effect.Write) error {
 		}
 		replace(f, written.Before)
 	}
+	// A delete that applies another system's deletion destroys all large values of the record. The shadow shows which fields have
+	// such a value.
 	if in.Kind != connectors.WriteDelete || !in.AppliesDelete() {
 		return nil
 	}

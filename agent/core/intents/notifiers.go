@@ -126,6 +126,8 @@ func ListNotifiers(tx store.Tx, cfg *model.Config, name crdt.Pact) (found []Noti
 	}
 	known := map[crdt.Site]bool{cfg.Site: true}
 	for i := range leases {
+		// A lease's field is named like a link register, with the agent in place of the system. Its value is a map by system,
+		// with the entries from LeaseParts.
 		site, agent, isLease := leases[i].Op.Key.Field.LinkOf()
 		systems, err := cfg.Keyring.Open(&leases[i].Op)
 		isOwn := site == cfg.Site && agent == string(cfg.Agent)

@@ -10,10 +10,12 @@ import (
 
 // Writes that only copy a record's existing content are quiet: they ask the system not to notify its users. A record's age does
 // not distinguish a backfill from a live edit, because a user may share an old record today. So the site that shares a record by
-// a backfill marks the record in a crdt.BackfillField. All content up to the stamp of that mark counts as backfill.
+// a backfill says so in a register of the record, its crdt.BackfillField. All content up to the stamp of that register counts as
+// backfill.
 //
-// All content from before a system was first connected also counts as backfill, and is called the system's first load. This
-// file stores the times that decide which content that is.
+// All content from before a system was first connected also counts as backfill, and is called the system's first load. This file
+// stores the times that decide which content that is. ConnectedMillis is when the system was first connected. BeforeMillis starts
+// out equal to it, and a job, such as a backfill, may move it.
 
 var backfillTimes = table.BackfillTimes.Buffered()
 
@@ -56,6 +58,7 @@ func CorrectBackfillTimes(t *txn.Txn, system string) error {
 	if max(times.ConnectedMillis, times.BeforeMillis) <= t.Now+plan.MinClockCorrection.Milliseconds() {
 		return nil
 	}
+	// Remember that the time of the connection is no longer the real one, so that the rules do not rely on it.
 	times.ClockSetBack = times.ClockSetBack || times.ConnectedMillis > t.Now
 	times.ConnectedMillis, times.BeforeMillis = min(times.ConnectedMillis, t.Now), min(times.BeforeMillis, t.Now)
 	return PutBackfillTimes(t, system, times)
@@ -69,6 +72,7 @@ func ForgetFirstLoad(t *txn.Txn, name crdt.Pact) error {
 		if err != nil {
 			return err
 		}
+		// The two times are equal unless a job has moved BeforeMillis.
 		if times.BeforeMillis == times.ConnectedMillis {
 			times.BeforeMillis = 0
 		}

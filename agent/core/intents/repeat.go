@@ -20,7 +20,7 @@ import (
 // update until the system responds.
 
 // StartDeltas is StartWrite for an update that only adds to numbers, in a system with
-// Capabilities.IdempotentDeltas. Each field of in has one local value.
+// Capabilities.IdempotentDeltas. Each field of the intent has one local value.
 func StartDeltas(t *txn.Txn, system string, attempts uint64, in *plan.Intent) error {
 	// The generation and the time distinguish the intents of a store from those of its backup.
 	sum := sha256.Sum256(fmt.Appendln(nil, t.Author(), t.Self.Generation, t.Self.NextIntent, t.Now, system, in.Record))
@@ -28,7 +28,7 @@ func StartDeltas(t *txn.Txn, system string, attempts uint64, in *plan.Intent) er
 	return StartWrite(t, system, attempts, in, deltaWrite(in), nil)
 }
 
-// deltaWrite returns the write of an intent from StartDeltas. It has no IfRevision, because deltas
+// deltaWrite returns the write of an intent from StartDeltas. It is not conditional on the record's revision, because deltas
 // keep concurrent changes anyway.
 func deltaWrite(in *plan.Intent) connectors.Write {
 	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Correlation: in.Correlation, Deltas: map[string]connectors.Delta{}}

@@ -13,6 +13,11 @@ import (
 
 // This file defines the tables of intents, and the compact encoding of their rows. Each function that writes a part of a row has
 // a counterpart that must read the same values in the same order.
+//
+// An open intent awaits the read that shows its outcome. A suspended intent belongs to a link that a merge or a move has ended,
+// and that may be resumed. An unconfirmed intent is a write in doubt that the agent no longer waits for, but that may still take
+// effect. Intent.Mark and FilesMark are not the marks of a database: they name the newest history entry, comment or file that the
+// record had before the write.
 
 var (
 	openIntents        = table.Pack(table.Intents, writeIntent, readIntent).Buffered()

@@ -8,9 +8,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A link that a merge or a move ends may be resumed later, for example when the merge is undone. The link's shadow and its open
-// intent are therefore kept as a suspended link. Without them, the agent could not distinguish an edit from an outdated value,
-// nor find the edit's base. This file keeps the intent.
+// A link that a merge of two records or a move to another project ends may be resumed later, for example when the merge is
+// undone. The link's shadow and its open intent are therefore kept as a suspended link. Without them, the agent could not
+// distinguish an edit from an outdated value, nor find the edit's base. This file keeps the intent.
 
 // Suspend closes an open intent and keeps it for Resume.
 func Suspend(t *txn.Txn, system string, in *plan.Intent) error {

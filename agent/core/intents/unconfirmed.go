@@ -51,6 +51,9 @@ func WaitingAfterRestore(tx store.Tx, cfg *model.Config, system string) (records
 		return 0, 0, err
 	}
 	for _, in := range open {
+		// MayExist means that the create was not sent, because a lost intent may have made the record already. Without a key,
+		// that record has not been found yet. An intent that only stands for a single lookup does not wait, and so does not
+		// count.
 		if in.MayExist && in.Key == "" && !in.IsLookupBeforeCreate() {
 			records, untilMillis = records+1, max(untilMillis, plan.AmbiguityDeadline(cfg, system, in))
 		}
@@ -83,8 +86,8 @@ func SaveUnconfirmed(t *txn.Txn, system string, in *plan.Intent) error {
 }
 
 // Redirect closes an intent whose local key is now linked to another shared record, id. If the intent is an update in flight, it
-// may still change the local record. It is then kept as an unconfirmed write of the record id. Its versions are left out,
-// because they belong to the former record.
+// may still change the local record. It is then kept as an unconfirmed write of the record id. Its versions are left out, because
+// they belong to the shared record that the key was linked to before.
 func Redirect(t *txn.Txn, system string, in *plan.Intent, id crdt.RecordID) error {
 	if in.Kind == connectors.WriteUpdate && in.State == plan.IntentInFlight {
 		late := plan.Intent{ID: in.ID, Kind: in.Kind, State: plan.IntentInDoubt, Record: id, Key: in.Key, CalledMillis: in.CalledMillis, SinceMillis: t.Now}

@@ -34,6 +34,7 @@ func (a Absence) Value() value.Value {
 // ParseAbsence decodes an absence register. v and err are the results of decrypting the register. absent is false if the
 // register is null or unreadable, or if it contains an [Ending].
 func ParseAbsence(v value.Value, err error) (a Absence, absent bool) {
+	// Every Absence has the entry "merged", and no Ending has it. So its presence tells the two apart.
 	merged, absent := v.Get("merged")
 	if err != nil || !absent {
 		return a, false

@@ -12,6 +12,10 @@ import (
 // This file defines how the core converts between a system's values and the pact's. For example, the pact's field "status" may
 // be made up of the local fields "status" and "resolution". Every binding implements [Binding]. Most other interfaces are
 // optional abilities of a binding or of a [CollectionRule], which the core finds by type assertion.
+//
+// A scalar field here is any field other than a child collection. A rule is the part of a binding that maps one field or
+// collection. A binding's match is its condition for the records that it syncs. A byline is the start of a copied comment, which
+// names the author. An entry is internal if only staff can see it.
 
 // Binding maps between a system's fields and a pact's. Its methods are pure. The maps that they take and return have local
 // values by field name, and must not be modified.
@@ -65,7 +69,8 @@ type Problem struct {
 	Value string
 	// Suggestion is advice for the author of the binding, or "".
 	Suggestion string
-	// Keep is true if the field keeps its local value, and no operator needs to act. The field's hold is then quiet.
+	// Keep is true if the field keeps its local value, and no operator needs to act, as with the setting "unmapped: keep". The
+	// field's hold is then quiet.
 	Keep bool
 	// Transient is true if the agent is about to remove the cause by itself.
 	Transient bool
@@ -83,8 +88,9 @@ type CollectionRule interface {
 	// Sends reports whether a local entry is sent. By default, internal entries are not. If there
 	// is a Problem, the entry is held.
 	Sends(connectors.Entry) (bool, *Problem)
-	// Excludes reports whether a local entry is internal or filtered out, so that its copies must be withdrawn. It reports false
-	// if the filter cannot be evaluated. It also reports false for a public entry if the rule only receives.
+	// Excludes reports whether a local entry is internal or filtered out, so that its copies must be withdrawn, which means
+	// deleted or blanked. It reports false if the filter cannot be evaluated. It also reports false for a public entry if the
+	// rule only receives.
 	Excludes(connectors.Entry) bool
 	// SendsAny reports whether the rule sends entries at all.
 	SendsAny() bool
@@ -138,8 +144,8 @@ type EnumBinding interface {
 	// Paired reports whether the user has paired local directly with a value of another system, such as one Jira status with one
 	// ServiceNow state. Get then returns the value of the pair. listed is the value that Get would return without the pair.
 	Paired(f crdt.Field, local Tuple) (listed value.Value, ok bool)
-	// Known usually returns v. If v is a pact.OwnValue for which the binding has no counterpart, it returns the general value of
-	// v.
+	// Known usually returns v. If v is a pact.OwnValue, such as one system's own status, for which the binding has no
+	// counterpart, it returns the general value of v.
 	Known(f crdt.Field, v value.Value) value.Value
 	// ReappliesPairs reports whether a changed pair of values of f also applies to existing records.
 	ReappliesPairs(f crdt.Field) bool

@@ -8,7 +8,7 @@ package model
 // and every call in progress is a row in the store.
 const MaxBatch = 512
 
-// InspectedBatches is the number of batches that a requested sweep reads at once.
+// InspectedBatches is the number of batches that a sweep reads at once if an operator has requested it.
 const InspectedBatches = 4
 
 // CallKind distinguishes calls by how much of a system's capacity they take.
@@ -45,7 +45,7 @@ func (c *Config) Capacity(system string) int {
 }
 
 // Cost returns how much one call takes of a system's Capacity. A write that cannot
-// be batched costs more than a read that can, so that a first load does not open
+// be batched costs more than a read that can, so that a bulk load of new records does not open
 // hundreds of intents that wait for their turn.
 func (c *Config) Cost(system string, kind CallKind) int {
 	w := c.windows(system)

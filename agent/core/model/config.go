@@ -14,11 +14,15 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
+// A binding's match is its condition for the records that it syncs. A job is a scan that syncs many records, such as a backfill.
+// A write is ambiguous if the agent cannot tell whether it took effect. "Sync" as a noun means the whole arrangement under one
+// pact, and not one pass over the records.
+
 const (
 	// MinRetryDelay is the first delay of the exponential backoff after a failed call.
 	MinRetryDelay = time.Second
 	// MinAmbiguousWait is the least time to wait for the effect of an ambiguous write before the
-	// write counts as failed. It applies if the system's MaxStaleness is shorter.
+	// write counts as failed. It applies if the system's MaxStaleness, the time by which its reads may lag, is shorter.
 	MinAmbiguousWait = 5 * time.Second
 	// EchoWindow is how long after the agent's write an automation may normalize the written value, for example by trimming it.
 	// Within that time, the change counts as an echo and is not sent.
@@ -47,8 +51,8 @@ type Config struct {
 	Ended []EndedPact
 	// Keyring holds the keys of the pacts. If it is nil, ops are neither encrypted nor signed.
 	Keyring *keyring.Keyring
-	// Seed is the agent's secret, the same as event.Opened.Recovery. If Seed is set, the store keeps only a hash of it. If Seed
-	// is zero, the store keeps the secret itself.
+	// Seed is the secret from which the agent derives record IDs and keys. It is the same as event.Opened.Recovery. If Seed is
+	// set, the store keeps only a hash of it. If Seed is zero, the store keeps the secret itself.
 	Seed [32]byte
 
 	// Draining is true if the agent is about to stop. No queued work is started then.
@@ -116,11 +120,12 @@ type System struct {
 	// Peers are the systems for the other projects of the same account that sync the same record type of the pact, sorted. A
 	// shared record is linked either in this system or in one peer, never in several. A peer need not be in Config.Systems.
 	Peers []string
-	// Lineage identifies the system's place in a sync, regardless of names. The system may adopt the links that an ended sync
-	// has left under the same lineage. If Lineage is "", the system adopts no links.
+	// Lineage identifies the system's place in a sync, regardless of names. It has nothing to do with the lineage of a hub's
+	// epochs. The system may adopt the links that an ended sync has left under the same lineage. If Lineage is "", the system
+	// adopts no links.
 	Lineage shadow.Lineage
-	// Source describes this system's sync. It is compared with the traces that the ended links of other syncs have left on the
-	// system's records, to decide whether their content may be passed on.
+	// Source describes this system's sync. When a link of another sync ends, the store keeps a trace of that sync for the local
+	// record. Source is compared with those traces, to decide whether the record's content may be passed on.
 	Source shadow.Source
 	// HasTraces is true if such traces existed when the agent started.
 	HasTraces bool
@@ -137,8 +142,8 @@ type System struct {
 	// OnInitialSync decides which values win if a record exists on both sides and has no shadow yet. Empty means
 	// InitialSyncNewest, except for rows that are linked by their primary key; see links.InitialSyncPolicy.
 	OnInitialSync InitialSyncPolicy
-	// OnExisting applies if the record type has no key, and both this system and another system had records before they were
-	// bound. The agent then cannot tell which records are copies of each other. The value is ChooseAsk, ChooseCopy or
+	// OnExisting applies if the record type has no natural key, and both this system and another system had records before they
+	// were bound. The agent then cannot tell which records are copies of each other. The value is ChooseAsk, ChooseCopy or
 	// ChooseLink. Empty means that the system takes no part in that decision.
 	OnExisting Choice
 	// LinkBy lists the fields by which ChooseLink matches records. If the list is empty, the records' numbers are compared.

@@ -3,6 +3,11 @@ package model
 // When a sync starts, both systems may already have records, and some may be hand-made copies of each other. It must then be
 // decided whether to copy the records or to link them; see System.OnExisting. This file has the states of that decision, which
 // package links carries out.
+//
+// If the records have no natural key, each system announces in the feed that it has existing records, and the hub's order of
+// these announcements decides which system goes first. The first system shares its records. A later system waits for the
+// decision. To link, it first indexes its local records, which means that it reads them and stores the values by which they are
+// matched.
 
 // ExistingKind is the reason why a record waits for the decision about existing records.
 type ExistingKind string
@@ -12,7 +17,7 @@ const (
 	ExistingWaiting   ExistingKind = "w" // a local record that is shared after the decision
 	ExistingReleased  ExistingKind = "r" // a local record that is being shared or linked
 	ExistingPassive   ExistingKind = "p" // a local record in scope that is not shared, e.g. one older than backfill_before
-	ExistingIndexed   ExistingKind = "i" // a local record that is shared unless it is linked first
+	ExistingIndexed   ExistingKind = "i" // an indexed local record, which is shared unless it is linked first
 	ExistingIncoming  ExistingKind = "s" // a shared record that is linked or created after the decision
 	ExistingUnmatched ExistingKind = "u" // a shared record that is held because it may have a local copy
 )
@@ -38,5 +43,6 @@ func (p Phase) IsUndecided() bool { return p == PhaseUnknown || p == PhaseLater 
 // Links reports whether the system has chosen to link its existing records.
 func (p Phase) Links() bool { return p == PhaseIndexing || p == PhaseMatching || p == PhaseLinked }
 
-// ExistingMark is the value of the crdt.BackfillField of an existing record without a key.
+// ExistingMark is the value of the crdt.BackfillField of an existing record without a natural key. Other sites recognize such a
+// record by this value.
 const ExistingMark = "existing"

@@ -30,7 +30,8 @@ type Fault struct {
 	Status int
 	// Unsupported is true if the record cannot have the value of Field, and no setting or permission would change that.
 	Unsupported bool
-	// Bounced is true if an ambiguous write was turned away at once by a system that is down as a whole.
+	// Bounced is true if an ambiguous write was turned away at once by a system that is down as a whole. Such a write has
+	// probably had no effect, so the agent waits only briefly before it retries.
 	Bounced bool
 	// TooLarge is true if a file exceeds the size limit of its transfer.
 	TooLarge bool

@@ -14,6 +14,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// A hold is incoming if it stops a write to the system, and outgoing if it stops a local edit from being sent. An operator may
+// acknowledge a hold, which silences it, or skip it, which discards the held change. To release a hold is to try its change
+// again. A refusal is a write that the system has rejected, and that the agent retries by itself. Content is withdrawn if its
+// author has stopped sharing it. A verification compares all records with the pact, and gives a reason for each difference.
+
 // Hold records that the syncing of a field has stopped, and why. If Field is empty, the hold is about the whole record. A hold
 // blocks nothing else: if a ticket's priority has no mapping, its other fields still sync.
 type Hold struct {
@@ -32,8 +37,8 @@ type Hold struct {
 	// Outgoing is true if a local edit is held. Incoming writes to the field then wait too, so that they do not overwrite the
 	// edit. Outgoing is false if an incoming version is held, which lasts until a newer version replaces it.
 	Outgoing bool
-	// Quiet is true if the hold does not alert when it opens. A quiet hold that lasts is still a problem, unless
-	// [Hold.IsIntended] is true.
+	// Quiet is true if the hold does not alert when it opens. A quiet hold that lasts is still a problem, unless it only records
+	// the effect of a setting; see [Hold.IsIntended].
 	Quiet bool
 	// Version is the held incoming version, or this agent's op that the hub refused.
 	Version crdt.OpID
@@ -72,11 +77,13 @@ func (h *Hold) isAboutDeletion() bool {
 
 // IsRefusedCreate reports whether h holds a record that the system refuses or fails to create.
 func (h *Hold) IsRefusedCreate() bool {
+	// CodeFailed is also used for fields and entries. The hold of a create has no field, and is its own Refusal.Parent.
 	return h.Code == CodeCreateRefused || h.Code == CodeFailed && h.Field == "" && h.Refusal.Parent == h.Record
 }
 
 // IsRefusedEntry reports whether h holds an entry that the system refuses or fails to write.
 func (h *Hold) IsRefusedEntry() bool {
+	// Only the hold of an entry has another record as its parent. CodeEntryNotRemoved is about removing an entry, not writing it.
 	return h.IsRefusal() && h.Refusal.Parent != h.Record && h.Code != CodeEntryNotRemoved
 }
 
@@ -120,6 +127,7 @@ var unappliedCodes = []string{
 // IsUnapplied reports whether h holds a received value of a field that the system or the binding cannot accept.
 func (h *Hold) IsUnapplied() bool {
 	isReceivedField := !h.Outgoing && h.Field != "" && !h.Field.IsPart()
+	// A hold with CodeUnsupported is quiet and still counts. The other codes count only once the hold alerts.
 	return isReceivedField && (h.Code == CodeUnsupported || !h.Quiet && slices.Contains(unappliedCodes, h.Code))
 }
 
@@ -200,7 +208,8 @@ func (h *Hold) CauseField() crdt.Field {
 }
 
 // reason returns how a verification classifies the difference that h causes, as long as no operator has resolved h. A quiet hold
-// counts as intended only if its code is listed here. The comments name the settings that cause those holds.
+// counts as intended, which means that the user has chosen the difference, only if its code is listed here. The comments name the
+// settings that cause those holds.
 func (h *Hold) reason() verified.Reason {
 	if h.Code == CodeUnsupported {
 		return verified.Unsupported
@@ -240,6 +249,7 @@ func (h *Hold) isFinal() bool {
 		CodeNotFound, CodeDeletedHere, CodeDeletedElsewhere, CodeMergedHere, CodeMerged, CodeErased, CodeDuplicate:
 		return true
 	}
+	// Any other quiet hold is final, unless it is expected to end by itself or is going to alert.
 	return h.Quiet && !h.IsWait() && h.Refusal.AlertMillis == 0
 }
 
@@ -251,7 +261,8 @@ func (h *Hold) IsAboutPartner() bool {
 // Blocks reports whether h prevents writing the incoming version op. skipped is true if an operator has skipped h.
 //
 // An outgoing hold blocks every version, and an incoming hold blocks only the version that it holds. An unresolved reference and
-// a refused write that is due are tried again, unless h was skipped. CodePersonUnknown never blocks.
+// a refused write that is due are tried again, unless h was skipped. CodePersonUnknown never blocks, because the next write
+// applies the binding's policy for unknown people.
 func (h *Hold) Blocks(op crdt.OpID, skipped bool) bool {
 	switch {
 	case h.Code == CodePersonUnknown:

@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Codes of the holds that report ops which were dropped from the feed.
+// Codes of the holds that report ops which the hub has delivered, and which the agent has dropped instead of storing them.
 const (
 	CodeOpForged         = "op.forged"          // the op is not signed by its author
 	CodeOpForeignEntry   = "op.foreign_entry"   // the op changes another site's comment, worklog or attachment
@@ -23,6 +23,7 @@ const dropReportPrefix = "dropped-"
 // pact, the site that the ops claim as their author, and the code with which they were dropped.
 func DropReportID(name crdt.Pact, site crdt.Site, code string) (id crdt.RecordID) {
 	sum := sha256.Sum256(fmt.Appendln(nil, name, site, code))
+	// The ID is dropReportPrefix, followed by as much of the hash as fits.
 	copy(id[copy(id[:], dropReportPrefix):], sum[:])
 	return id
 }

@@ -9,6 +9,10 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// A decision is an answer to a hold, usually an operator's. To release a hold is to close it so that its change is tried again.
+// An approval is a release that also lets the change pass the check that held it, such as a brake. A refused write is a write
+// that the system has rejected, and that the agent retries by itself.
+
 // Holds has the holds of one record or entry in a system, and the decisions on them. Its methods return changed
 // copies, so a value may be shared.
 type Holds struct {
@@ -131,6 +135,7 @@ func (s Holds) With(h Hold, nowMillis int64) Holds {
 	h.SinceMillis = s.OpeningTime(&h, nowMillis)
 	i, held := s.findHold(h.Field)
 	replacesOther := held && (s.Open[i].Code != h.Code || s.Open[i].Version != h.Version)
+	// A decision without a kind removes the field's last decision.
 	if d := s.Decision(h.Field); d.Kind == Retried || d.isResolution() && replacesOther {
 		s = s.WithDecision(Decision{Field: h.Field})
 	}
@@ -172,7 +177,8 @@ func (s Holds) WithDecision(d Decision) Holds {
 }
 
 // Release returns the decision to close h and to try its change again. The decision is usually Retried. It is Approved if a
-// retry alone would only find the same obstacle: a brake other than BrakeSyncLoop, or a doubt that only an operator can settle.
+// retry alone would only find the same obstacle: a brake other than BrakeSyncLoop (which stops a field that keeps bouncing
+// between systems), or a doubt that only an operator can settle.
 //
 // If the hold opens again, it usually keeps its opening time. The holds of brakes and CodeMaybeMoved start anew, because their
 // opening time decides what happens to them.
@@ -182,6 +188,7 @@ func (h *Hold) Release(nowMillis int64) Decision {
 	if !braked && h.Code != CodeMaybeMoved {
 		d.SinceMillis = h.SinceMillis
 	}
+	// With these codes, the agent cannot tell whether the local change should be sent. A retry would not tell either.
 	isDoubtfulEdit := h.Outgoing && (h.Code == CodeLinkUnreadable || h.Code == CodeUnrecognized || h.Code == CodeEntryFromUnshared)
 	if braked && kind != BrakeSyncLoop || isDoubtfulEdit {
 		d.Kind = Approved

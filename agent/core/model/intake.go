@@ -14,6 +14,9 @@ import (
 // This file decides where a shared record is created, and names the other side of a sync for users. A binding may spread
 // incoming records over several projects by routes. Each of those projects is a system of its own, and they are each other's
 // peers.
+//
+// A route names a project and the condition under which a record is created there. A binding's match is its condition for the
+// local records that it syncs.
 
 // Intake decides whether a shared record is created in a system. Its methods are pure.
 type Intake interface {

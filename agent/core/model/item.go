@@ -8,6 +8,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file names the items of a system's work queue, which package waits stores. The queue has two lanes, each ordered by due
+// time. The backlog is for bulk loads of new records. The live lane has all other work, and goes first.
+
 // Item identifies a queued task: a local record to read, a shared record without a local key,
 // or an attachment to transfer.
 type Item struct {
@@ -65,19 +68,21 @@ func ParseItem(s string) (Item, error) {
 // WorkCause is the reason why an item is queued. An item that is queued for several reasons has CauseOther.
 type WorkCause uint64
 
-// Values of WorkCause.
+// Values of WorkCause. CauseParked is for a new or recently changed record that belongs at the front of the backlog, but is not
+// due yet. In the backlog, its due time would put it behind a whole bulk load; see waits.Unpark.
 const (
 	CauseOther   WorkCause = iota // any other reason, or several
-	CauseListing                  // a listing carried the record
+	CauseListing                  // a poll has listed the record with all its fields
 	CauseSweep                    // a sweep checks the record
 	CauseHint                     // a webhook named the key, which may be outside the system's scope
-	CauseParked                   // a recent record of the backlog waits in the live lane until it is due; see waits.Unpark
+	CauseParked                   // the item waits in the live lane, and moves to the backlog when it is due
 	CauseFeed                     // the feed has new values of a linked record's scalar fields
-	CauseJob                      // a job reads the record
+	CauseJob                      // a job (a backfill, a resync or a rebind) reads the record
 )
 
-// Next returns the cause for repeating a read that had the cause c. CauseHint and CauseJob are kept, and any other cause becomes
-// CauseOther.
+// Next returns the cause for repeating a read that had the cause c. CauseHint and CauseJob are kept, because they limit what the
+// read may do. With CauseHint, an unlinked key that is not found is dropped instead of retried. With CauseJob, an unlinked record
+// is not shared once the job has ended. Any other cause becomes CauseOther, which is an ordinary read.
 func (c WorkCause) Next() WorkCause {
 	if c == CauseHint || c == CauseJob {
 		return c

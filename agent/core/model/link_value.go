@@ -11,10 +11,14 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file encodes a link register, whose value is the list [key, flags], or [key, flags, bytes] with a shadow digest in the
+// bytes. For a follower, the list [key, followed record, followed system] takes the place of the key. The value null means that
+// the record is out of scope.
+
 // shadowDigestVersion is the format of shadow digests.
 const shadowDigestVersion = 1
 
-// Link is the value of a link register without its shadow digest. The package comment shows the encoding.
+// Link is the value of a link register without its shadow digest.
 type Link struct {
 	// Key is the local key, or "" if there is no local record. Unlike Unlinked, an empty key does not prevent a new link.
 	Key connectors.Key
@@ -71,6 +75,7 @@ func ParseLink(v value.Value) Link {
 // LinkValue returns the value of a link register that holds l and c.
 func (c *ShadowDigest) LinkValue(l Link) value.Value {
 	m := &agentv1.ShadowDigest{HistoryId: c.HistoryID, Copies: c.Copies, Format: shadowDigestVersion}
+	// Each field has three hashes, and its stamp as the difference from the previous field's stamp.
 	m.Hashes, m.Stamps = make([]uint64, 0, 3*c.Len()), make([]int64, 0, c.Len())
 	var previous crdt.Stamp
 	for _, f := range c.fields {
@@ -123,5 +128,7 @@ func IsShadowDigestOp(op *crdt.Op) bool {
 // of the journal and out of plans.
 func IsBookkeeping(op *crdt.Op) bool {
 	f := op.Key.Field
+	// Only the protocol's own registers qualify. The last two kinds say that a record is no longer shared, and give later members
+	// the keys of its values.
 	return f.Reserved() && (IsShadowDigestOp(op) || op.Key.IsAttestation() || f.IsUnshared() || f.IsValueKeys())
 }

@@ -2,8 +2,9 @@ package model
 
 import "time"
 
-// clockTolerance is the largest backward step of a system's clock that is ignored. It exceeds the error of a clock offset that
-// is estimated from HTTP Date headers. It is less than the time by which the connectors' polls overlap.
+// clockTolerance is the largest backward step of a system's clock that is ignored. A larger step matters, because polls ask for
+// changes by time, and would skip the changes that are dated before their cursor. It exceeds the error of a clock offset that is
+// estimated from HTTP Date headers. It is less than the time by which the connectors' polls overlap.
 const clockTolerance = 3 * time.Second
 
 // Listing describes the last poll of a system.

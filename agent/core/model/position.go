@@ -14,11 +14,11 @@ type Position struct {
 	Resolved bool
 	// Encoded is the position as an agentv1.TablePosition. It is nil while the table is too far behind.
 	Encoded []byte
-	// Settled is true if Encoded stays accurate until the table or its records change.
+	// Settled is true if Encoded stays accurate until the table or its records change. Otherwise the driver soon asks again.
 	Settled bool
 }
 
-// Recovery is the state of a table whose store is being rebuilt.
+// Recovery is the state of a table while the agent rebuilds its lost store from the table's position.
 type Recovery struct {
 	// Active is true while the store is being rebuilt.
 	Active bool

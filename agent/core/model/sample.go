@@ -23,10 +23,10 @@ type Sample struct {
 	// records that the agent is working on or holds.
 	Missing, Changed int
 	// Old counts the missing records that were shared at least OldRowAge ago. Preexisting counts the other
-	// missing records that came with a first load, and may thus have any age.
+	// missing records that the table already had when its sync began, and that may thus have any age.
 	Old, Preexisting int
-	// New counts the unlinked rows among the first SampleSize rows of the table. It is only set if most of the sample
-	// is Preexisting.
+	// New counts the unlinked rows among the first SampleSize rows of the table. It is only set if most of the sample is
+	// Preexisting. Many new rows then show that the table replaces its rows routinely, as a queue does.
 	New int
 	// Edited counts the changed records by field.
 	Edited map[crdt.Field]int

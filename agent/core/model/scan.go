@@ -1,5 +1,9 @@
 package model
 
+// A scan walks all records of a system in the background. A backfill shares existing records, a resync reads the linked records
+// again, and a rebind applies a changed binding. A sweep and a verification compare the records with the pact, but only the sweep
+// syncs them. A plan previews a binding that is not active yet.
+
 import agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 
 // ScanKind selects the records that a scan visits, and what it does with them. Package scan describes the kinds.

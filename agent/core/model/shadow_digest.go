@@ -22,7 +22,7 @@ import (
 // the field, the rebuilt agent can mistake the local value for a new edit. It then sends the value again without a base, which
 // the hub records as a conflict.
 type ShadowDigest struct {
-	HistoryID string              // newest history entry that was captured
+	HistoryID string              // the newest captured entry of the system's own change history of the record
 	fields    []ShadowDigestField // sorted by name; nil if there is no shadow digest
 	// Copies has a CopyHash for each comment that the agent has written without a correlation key. Once the original is edited,
 	// the text of such a copy no longer identifies it.

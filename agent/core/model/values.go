@@ -16,8 +16,9 @@ func IsCounter(p *pact.Pact, f crdt.Field) bool {
 	return ok && field.Type == pact.TypeCounter
 }
 
-// VisibleField returns the field that users know a register by. A counter is stored in several registers, its shares and
-// baselines, and for these VisibleField returns the counter. It returns any other field unchanged.
+// VisibleField returns the field that users know a register by. A counter is stored in several registers: a share for the sum of
+// each author's deltas, and a baseline for an absolute value. For these VisibleField returns the counter. It returns any other
+// field unchanged.
 func VisibleField(register crdt.Field) crdt.Field {
 	if f, _, ok := register.ShareOf(); ok {
 		return f

@@ -16,6 +16,9 @@ import (
 
 // Staff can control the sync from a ticket, by writing a command such as "/escalate" or "/link OPS-12" on the first line of an
 // internal note. The lines below the command are its remarks. This file recognizes such notes, starting at [ParseCommand].
+//
+// An internal note is a comment that only staff can see. A note mark ([Mark]) is the hidden ID by which the agent recognizes the
+// notes that it has written itself. [Of] returns it.
 
 // The names of the commands.
 const (
@@ -74,6 +77,8 @@ func ParseAttempt(c *connectors.Entry) (word, name string, ok bool) {
 	}
 	text, _ := markup.VisibleText(cmp.Or(markup.Format(c.Format), markup.Plain), c.Body) // an unreadable note is no attempt
 	for _, match := range attemptPattern.FindAllStringSubmatch(text, -1) {
+		// Group 1 is a word at the start of a line, and group 4 a word at its end. Group 3 is set if the line goes on like a
+		// sentence after group 1.
 		word = match[1] + match[4]
 		spelled := strings.ToLower(strings.TrimLeft(word, `/\ `))
 		switch isAlone := match[1] != "" && match[3] == ""; {
@@ -145,14 +150,16 @@ func MayRun(c *connectors.Entry) bool { return IsByStaff(c) && c.Edited.IsZero()
 
 // IsByStaff reports whether a member of staff has typed c as an internal note.
 func IsByStaff(c *connectors.Entry) bool {
+	// An inbound note may have come by e-mail or from a customer. A note with MergedFrom was written in another ticket.
 	return c.Internal && !c.Inbound && !c.Author.Self && !c.Author.Automation && c.MergedFrom == ""
 }
 
-// AnswerTo returns the mark of the note that answers the command in the comment with the given key.
+// AnswerTo returns the note mark of the note that answers the command in the comment with the given key.
 func AnswerTo(comment string) Mark { return New(Answer, comment) }
 
-// ReleaseMarked lets staff send an internal note to the other side, by beginning the note with the word mark. It returns a copy
-// of rec in which each such note is an ordinary comment without that word. If mark is "", it returns rec. It never changes rec.
+// ReleaseMarked lets staff send an internal note to the other side, by beginning the note with an agreed word, such as "#share".
+// The argument mark is that word, and not a note mark. It returns a copy of rec in which each such note is an ordinary comment
+// without that word. If mark is "", it returns rec. It never changes rec.
 func ReleaseMarked(rec *connectors.Record, mark string) *connectors.Record {
 	if mark == "" || len(rec.Comments()) == 0 {
 		return rec
@@ -160,6 +167,8 @@ func ReleaseMarked(rec *connectors.Record, mark string) *connectors.Record {
 	out, comments := *rec, slices.Clone(rec.Comments())
 	for i := range comments {
 		c := &comments[i]
+		// Skip the notes that staff have not typed or that lack the word, the agent's own notes, and commands. The search leaves
+		// out the word's first character, such as #, which markup may escape.
 		if !IsByStaff(c) || !strings.Contains(strings.ToLower(c.Body), strings.ToLower(mark[1:])) || Of(c) != "" || IsCommand(c) {
 			continue
 		}

@@ -1,7 +1,7 @@
-// Package notemark marks the notes that the agent writes for a ticket's users, and recognizes those notes later. The mark is
-// stored with the note, so it survives the loss of the agent's store. Users do not see it. If the system stores correlation
-// keys, the mark is in the note's correlation key. Otherwise it is at the end of the note's text, in characters that have no
-// width.
+// Package notemark marks the notes that the agent writes for a ticket's users, and recognizes those notes later. A mark in this
+// package is a note's hidden ID, and not the mark that the agent keeps in a database. The mark is stored with the note, so it
+// survives the loss of the agent's store. Users do not see it. If the system stores correlation keys, the mark is in the note's
+// correlation key. Otherwise it is at the end of the note's text, in characters that have no width.
 //
 // The package also recognizes the commands that staff write in notes.
 //
@@ -62,6 +62,7 @@ const unlinkedHead = 4
 // IsUnlinkAfter reports whether m is a result of [UnlinkedAt] for the given system, with a time in a later second than millis.
 func (m Mark) IsUnlinkAfter(system string, millis int64) bool {
 	earliest := UnlinkedAt(system, millis)
+	// The time is the end of the mark, in hex digits of fixed width, so marks with the same head sort by time.
 	return m > earliest && m[:unlinkedHead] == earliest[:unlinkedHead]
 }
 
@@ -133,6 +134,8 @@ func Of(c *connectors.Entry) Mark {
 // Defuse removes the marks from a text, including the marks that would appear if a system dropped other characters. Apply it to
 // any text from elsewhere that the agent writes into a comment, so that the comment cannot pass for a note.
 func Defuse(text string) string {
+	// A mark has markBits+1 of these characters, so a text with fewer cannot contain one. Every mark begins with the character
+	// zero, so removing that character suffices.
 	if strings.Count(text, zero)+strings.Count(text, one) <= markBits {
 		return text
 	}

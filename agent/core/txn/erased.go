@@ -16,7 +16,8 @@ func IsErased(t *Txn, key crdt.Key) (bool, error) {
 	return err == nil && r.Erased(), err
 }
 
-// IsVoid reports whether the register key is gone for good, because its record was erased. A few registers survive an erasure.
+// IsVoid reports whether the register key is gone for good, because its record was erased. A few registers survive an erasure;
+// see [crdt.Field.SurvivesErasure].
 func IsVoid(t *Txn, key crdt.Key) (bool, error) {
 	erased, err := IsErased(t, key)
 	return erased && !key.Field.SurvivesErasure(), err

@@ -66,10 +66,12 @@ func Incarnation(tx store.Tx) (uint64, error) {
 }
 
 // StartIncarnation starts a new incarnation. Its number is the smallest that meets three conditions: it exceeds both the current
-// incarnation and known, its high bits are at least the Unix time, and its low 16 bits are nonce. Copies of one store with
-// different nonces therefore never use the same incarnation, regardless of their clocks.
+// incarnation and the argument known (another incarnation that the agent has heard of, or 0), its high bits are at least the Unix
+// time, and its low 16 bits are nonce. Copies of one store with different nonces therefore never use the same incarnation,
+// regardless of their clocks.
 func (t *Txn) StartIncarnation(known uint64, nonce uint16) error {
 	least := max(t.Self.Incarnation+1, known+1, plan.IncarnationAt(t.Now))
+	// The subtraction wraps around, and gives the distance to the next number whose low 16 bits are nonce.
 	t.Self.Incarnation = least + uint64(nonce-uint16(least))
 	return t.SaveIdentity()
 }
@@ -127,6 +129,7 @@ func decodeIdentity(d *table.Decoder, m *agentv1.Identity) plan.Identity {
 		Incarnation: m.Incarnation, Generation: m.Generation, AheadMillis: m.AheadMillis,
 		NextIntent: model.IntentID(m.NextIntent), Leased: m.Leased, Superseded: m.Superseded, LeaseRefused: m.LeaseRefused,
 	}
+	// One stored field has either the seed or its hash. The length tells which.
 	if len(m.Seed) == len(id.SeedHash) {
 		id.SeedHash = [16]byte(m.Seed)
 	} else {

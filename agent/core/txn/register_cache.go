@@ -89,7 +89,7 @@ func ReceivedRegister(t *Txn, key crdt.Key) (r crdt.Register, err error) {
 }
 
 // DesiredRegister returns the desired version of a register. It is like [Desired], but much faster. If the version comes from
-// the outbox, the result has no digest.
+// the outbox, the result lacks the digest (hash) of its op.
 func (t *Txn) DesiredRegister(key crdt.Key) (r crdt.Register, err error) {
 	_, pending, err := findDesired(t, &key)
 	switch {
@@ -189,7 +189,8 @@ func TrimOutbox(t *Txn, name crdt.Pact, cursor crdt.Offset, release func(*outbox
 	return more, err
 }
 
-// ForgetRegisters invalidates the cache. It must be called after [outbox.Outbox.Echo] has stored registers.
+// ForgetRegisters invalidates the cache. It must be called after [outbox.Outbox.Echo] has stored registers, which that method
+// does without the cache when the agent's own ops come back in the feed.
 func ForgetRegisters(t *Txn) {
 	for _, c := range t.registers.records { // order does not matter
 		for ; c != nil; c = c.next {
@@ -241,6 +242,7 @@ func MarkAppliedOps(t *Txn) error {
 
 // mayBeApplied reports whether op is the edit of a field, or shares a new record.
 func mayBeApplied(op *crdt.Op) bool {
+	// A reserved field belongs to the protocol. A lifecycle op shares a new record if it is no delete and has no base.
 	if op.Key.Field != crdt.FieldLifecycle {
 		return !op.Key.Field.Reserved()
 	}
@@ -248,8 +250,9 @@ func mayBeApplied(op *crdt.Op) bool {
 	return err == nil && !l.Deleted && op.Base == crdt.Base{}
 }
 
-// loadAllShadows appends to all the shadows of key's record in every system that syncs its type. It returns nil if any of these
-// systems has no shadow of the record, or has paused the record. It also returns nil if key names an entry.
+// loadAllShadows returns the slice all, extended by the shadow of key's record in every system that syncs its type. It returns
+// nil if any of these systems has no shadow of the record, or does not sync it because it is restricted, out of scope or deleted
+// elsewhere. It also returns nil if key names an entry.
 func loadAllShadows(t *Txn, key crdt.Key, all []*shadow.Record) ([]*shadow.Record, error) {
 	if p := t.Config.View(key.Pact, key.Type); p == nil || p.Record != key.Type {
 		return nil, nil

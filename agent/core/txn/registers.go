@@ -56,10 +56,12 @@ func RankOf(t *Txn, r *crdt.Register) plan.Rank {
 	return rank
 }
 
-// Prevails reports whether r has a value that wins over every edit whose author had not seen it. An unsubscribe is such a value.
+// Prevails reports whether r has a value that wins over every edit whose author had not seen it. A contact's unsubscribe from
+// e-mail is such a value.
 func Prevails(t *Txn, r *crdt.Register) bool { return RankOf(t, r) == plan.RankPrevails }
 
-// PartRegisters returns the desired registers of a record's set elements, counter shares and counter baselines, sorted by name.
+// PartRegisters returns the desired registers of a record's set elements, counter shares and counter baselines, sorted by name. A
+// share is the sum of one author's deltas, and a baseline sets the counter to an absolute value.
 func (t *Txn) PartRegisters(key crdt.Key) ([]crdt.Register, error) {
 	r, err := t.Registers(key)
 	return r.Parts(), err
@@ -101,7 +103,8 @@ func (t *Txn) FeedCaughtUp(name crdt.Pact) (bool, error) {
 }
 
 // Desired returns the version of a register that the systems should have. That is the newest among the register's version in the
-// local feed and this agent's pending ops. own is true if the register has pending ops. r is zero if the register is unwritten.
+// local feed and this agent's pending ops. The result own is true if the register has pending ops. r is zero if the register is
+// unwritten.
 func Desired(tx store.Tx, key crdt.Key) (r crdt.Register, own bool, err error) {
 	if r, err = localfeed.Register(tx, key); err != nil {
 		return r, false, err
@@ -165,8 +168,9 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 	return slices.DeleteFunc(out, func(r crdt.Register) bool { return r.IsZero() }), nil
 }
 
-// SharingEnd returns the op that has ended the sharing of key's record or entry, or nil. That op is a delete, or a mark that the
-// record is no longer shared. A mark from this site's system except does not count. See [plan.Env.SharingEnd].
+// SharingEnd returns the op that has ended the sharing of key's record or entry, or nil. That op is a delete, or sets a
+// crdt.UnsharedField, by which the system that the record came from says that it no longer shares the record. except names a
+// system of this site whose UnsharedField is ignored. See [plan.Env.SharingEnd].
 func SharingEnd(t *Txn, key crdt.Key, except string) (*crdt.Op, error) {
 	r, err := t.Registers(key)
 	return t.SharingEnd(Keys(t), &r, except), err

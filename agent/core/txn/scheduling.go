@@ -15,7 +15,7 @@ type Offer struct {
 	System string
 	Record crdt.RecordID
 	Key    connectors.Key // "" if the record is not linked
-	Fresh  bool           // the record is recent; see plan.Env.IsFresh
+	Fresh  bool           // the record was shared recently, and goes ahead of bulk loads
 }
 
 // Offer makes the step either start the write for o, or queue its record. Most writes thus need no

@@ -38,7 +38,8 @@ func openCopy(t *Txn, system string, id crdt.RecordID) (err error) {
 	return err
 }
 
-// MarkShadowDirty marks r to be stored at the end of the step. r must not be a planner's draft, whose memory is reused.
+// MarkShadowDirty marks r to be stored at the end of the step. r must not be the working copy of a shadow that a stage edits,
+// because that memory is reused.
 func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) {
 	if err := openCopy(t, system, r.ID); err != nil {
 		t.Fail(err)
@@ -79,7 +80,9 @@ func (t *Txn) ShadowByKey(system string, key connectors.Key) (*shadow.Record, er
 	return t.LoadShadow(system, id)
 }
 
-// IsKnownRevision reports whether the revision of a listed item has already been read.
+// IsKnownRevision reports whether the revision of a listed item has already been read. A revision is the system's own version
+// number of a record. A provisional revision never counts as known, because it is a timestamp so coarse that the record may
+// change again without a new revision.
 func (t *Txn) IsKnownRevision(system string, item connectors.Item) (bool, error) {
 	if item.Revision == "" || item.Provisional {
 		return false, nil
@@ -88,8 +91,8 @@ func (t *Txn) IsKnownRevision(system string, item connectors.Item) (bool, error)
 	if err != nil || sh == nil {
 		return false, err
 	}
-	// A row's revision may be a digest of its values. A deleted row that is inserted again then has its old revision, but must
-	// be read.
+	// A row's revision may be a digest of its values. A deleted row that is inserted again then has its old revision, but must be
+	// read. A shadow is detached if its local record was deleted.
 	back := sh.State().IsDetached() && t.Config.Systems[system].Capabilities.Table
 	return sh.Revision == item.Revision && !back, nil
 }

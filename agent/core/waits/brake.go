@@ -15,6 +15,9 @@ import (
 
 // This file has the brakes with an hourly limit. A brake counts one kind of change in one system, such as outgoing deletes. When
 // the count reaches the limit, the brake engages, and further changes are held until an operator decides.
+//
+// A window is the hour in which a brake counts. It begins with the first change after the previous window has ended.
+// BrakeRestored has no limit and no window: it holds every record that a restore from a backup has set back.
 
 // Default hourly limits, for the kinds that System.Brakes does not set. A table has no default limits. The limit for deletes is
 // the number of linked records divided by deleteLimitDivisor, clamped to [minDeleteLimit, maxDeleteLimit].
@@ -97,8 +100,10 @@ func CountForBrake(t *txn.Txn, system string, kind model.BrakeKind) error {
 	if remaining == 0 {
 		return engage(t, system, kind, st, nil)
 	}
+	// This is the limit that BrakeRemaining has applied.
 	limit := st.Count + remaining
-	// Store the limit for the rest of the window, so that records that are shared meanwhile do not raise it.
+	// Store the limit for the rest of the window, so that records that are shared meanwhile do not raise it. Up to
+	// minDeleteLimit, the count is within any default limit.
 	if st.Count++; st.Count > minDeleteLimit {
 		st.Limit = limit
 	}

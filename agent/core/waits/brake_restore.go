@@ -18,6 +18,9 @@ import (
 // First, all rows are compared with their shadows, and each missed change gets a quiet hold. Second, one decision is made for
 // all restored tables of the sync, so that an operator gets at most one question. Either the holds begin to alert, or the missed
 // changes are written again.
+//
+// A sync here means all systems of this agent in one pact. The marks in a connectors.Rollback say which changes the database has
+// missed: those after Kept, up to Lost. To settle a hold is to apply the decision to it.
 
 const (
 	// A table has missed a mass change if more than maxMissedRows rows are affected. It has also missed a mass change if at
@@ -37,9 +40,11 @@ func StartRestoreCheck(t *txn.Txn, system string, r connectors.Rollback) error {
 			SinceMillis: t.Now, IntactMillis: st.ListedMillis, KeptMark: r.Kept, FirstLostMark: r.FirstLost, LostMark: r.Lost, Failover: r.Failover,
 		}
 		if old := st.Restore; old != nil { // some rows may not have been compared after the earlier restore
+			// Keep the earlier start of the missed changes, so that the check covers both restores.
 			if old.KeptMark != 0 && old.KeptMark < r.Kept {
 				next.KeptMark, next.FirstLostMark = old.KeptMark, old.FirstLostMark
 			}
+			// The two count as a failover only if both were failovers. A question for the operator stays due.
 			next.Failover, next.Ask = r.Failover && old.Failover, old.Ask
 		}
 		st.Restore = next
@@ -89,6 +94,7 @@ func decideRestore(t *txn.Txn, system string, isPaused func(*txn.Txn, string) (b
 		switch {
 		case err != nil:
 			return err
+		// Skip a table that was not restored or is decided, and do not wait for a paused table.
 		case st.Restore == nil, st.Restore.Decided, paused && !st.Restore.Compared:
 		case !st.Restore.Compared:
 			return nil
@@ -116,6 +122,7 @@ func hasMissedMassChange(t *txn.Txn, system string) (bool, error) {
 		if !isUndecided(&h) || h.Record == last {
 			return nil
 		}
+		// Each row counts once. The hold of a field means that the row has old values.
 		if rows, last = rows+1, h.Record; h.Field != "" {
 			updated++
 		}
@@ -178,6 +185,7 @@ func settleMissed(t *txn.Txn, h model.Hold, ask bool) error {
 	if err != nil || sh == nil {
 		return err
 	}
+	// A detached shadow belongs to a deleted row, so the missed change is a delete.
 	if ask || sh.State().IsDetached() {
 		h.Quiet = false
 		return OpenHold(t, h)

@@ -10,7 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 )
 
-// IsBraking reports whether a brake is engaged or has alerting holds. It does not read the holds.
+// IsBraking reports whether a brake is engaged or has alerting holds, which are neither quiet nor answered by an operator. It
+// does not read the holds.
 func IsBraking(tx store.Tx, system string, kind model.BrakeKind) (bool, error) {
 	st, err := brakeRow(system, kind).Load(tx)
 	if err != nil || st.Engaged {

@@ -21,6 +21,9 @@ import (
 // A guard engages when a sample shows that most rows were deleted or edited. The guard is then reading: it holds the
 // statement's rows as the agent reads them. It disengages once all those rows have been read. Their holds stay until an operator
 // decides, or until the rows are as before.
+//
+// A listing is a poll's list of changed rows. A guard's SettledMillis is the time since which the samples have shown no unread
+// rows of its statement, or 0 while they still do.
 
 const (
 	// mostRowsPercent is the share of a sample that counts as most rows.
@@ -59,6 +62,8 @@ func isEmptied(s *model.Sample, rows, deleted int) bool {
 	if s.Size >= minRowsForDeletion && isMostRows(s, longLived) {
 		return true
 	}
+	// A smaller sample, or a smaller share of long-lived rows, counts only if no row is left and more than half were long-lived.
+	// A single row counts only after TRUNCATE.
 	return s.Found == 0 && 2*longLived > s.Size && (longLived > 1 || s.Truncated)
 }
 
@@ -69,6 +74,7 @@ func massEdited(s *model.Sample, rows int) (fields []string) {
 		return nil
 	}
 	for _, f := range lists.SortedKeys(s.Edited) {
+		// A field that differs in a single row is not taken for a part of the statement.
 		if s.Edited[f] > 1 {
 			fields = append(fields, string(f))
 		}
@@ -156,8 +162,10 @@ func advanceGuard(t *txn.Txn, system string, kind model.BrakeKind, s *model.Samp
 	next := &agentv1.Guard{Reading: true, Fields: st.Guard.Fields}
 	switch settled := st.Guard.SettledMillis; {
 	case 100*countUnread(s, st.Guard) > noisePercent*s.Size: // the statement still shows, so SettledMillis is reset
+	// This is the first sample without the statement, or the clock was set back.
 	case settled == 0 || settled > t.Now:
 		next.SettledMillis = t.Now
+	// No listing has been completed since that sample.
 	case state.ListedMillis < settled:
 		return nil
 	default:

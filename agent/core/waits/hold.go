@@ -16,6 +16,9 @@ import (
 )
 
 // This file opens, closes and lists holds. See [model.Hold] for what a hold contains.
+//
+// A hold alerts unless it is quiet, or an operator has acknowledged it or skipped its change. The hold of a whole record has the
+// field "". A local record without a link has its holds under the ID that it would get if it were shared.
 
 // maxList limits the result of ListHolds.
 const maxList = 1000
@@ -85,6 +88,7 @@ func OpenHold(t *txn.Txn, h model.Hold) error {
 		return err
 	}
 	old, ok := s.Hold(h.Field)
+	// The opening time is copied so that it does not count in the comparison.
 	if h.SinceMillis = old.SinceMillis; ok && h == old {
 		return nil // skip the write: every read finds the hold again, and a record may have thousands
 	}
@@ -96,12 +100,14 @@ func OpenHold(t *txn.Txn, h model.Hold) error {
 		journalHold(t, journal.Held, &h)
 	}
 	notice := effect.Notice{System: h.System, Record: h.Record, Field: h.Field, Code: h.Code}
+	// Alert if the hold is new or was quiet until now.
 	if (renewed || old.Quiet) && !h.Quiet {
 		opened := notice
 		opened.Kind = effect.NoticeHoldOpened
 		_, opened.Repeated = h.Brake() // NoticeBraked stands for all holds of a brake
 		t.AddEffect(opened)
 	}
+	// Report once for each received version that the system or the binding cannot accept it.
 	if h.IsUnapplied() && (!old.IsUnapplied() || old.Version != h.Version) {
 		notice.Kind = effect.NoticeUnapplied
 		t.AddEffect(notice)
@@ -125,6 +131,7 @@ func CloseHold(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field
 	if !h.Quiet {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
 	}
+	// The hold closes during the retry of a refused write, so the retry has worked. Similar writes are now retried too.
 	if h.Refusal.Due {
 		if err := noteSuccess(t, &h); err != nil {
 			return err

@@ -12,6 +12,9 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file counts and groups holds for the inbox and the metrics. Holds have the same cause if one action would fix them all,
+// such as adding a missing mapping. An operator may acknowledge a hold, which silences it, or skip it, which discards its change.
+
 // CountAlerting counts the holds that need an operator. These are the holds that are neither quiet, nor acknowledged, nor
 // skipped. keyParts narrows the count: it is empty for all holds, or a system, or a system and a code. CountAlerting reads one
 // row per cause rather than one row per hold, because a brake may hold a million records.
@@ -61,7 +64,8 @@ type HoldGroup struct {
 	// Example is the oldest hold.
 	Example      model.Hold
 	NewestMillis int64 // when the newest hold was opened
-	// Pending counts the quiet holds that are neither the intended effect of a setting, nor acknowledged or skipped.
+	// Pending counts the quiet holds that are neither the intended effect of a setting, such as a size limit for files, nor
+	// acknowledged or skipped.
 	Pending int
 	// OldestPending is the oldest of the pending holds.
 	OldestPending model.Hold

@@ -47,7 +47,8 @@ func CloseForRetry(t *txn.Txn, h *model.Hold) error {
 	return Decide(t, h.System, h.Record, h.Release(t.Now))
 }
 
-// ForgetRetries deletes a system's decisions of the kind model.Retried that are too old to have any effect.
+// ForgetRetries deletes a system's decisions of the kind model.Retried that are too old to have any effect. Such a decision only
+// lets a hold keep its opening time if it opens again soon after a retry.
 func ForgetRetries(t *txn.Txn, system string) error {
 	until := wait.Until{Owner: system, Event: wait.Forgotten}
 	first, err := until.First(t.Tx, maxForgotten)
@@ -88,7 +89,8 @@ func IsLimitationAccepted(tx store.Tx, system string, f crdt.Field) (bool, error
 	return s.Decision(f).Kind == model.Acknowledged, err
 }
 
-// DropApproval deletes the approval of a change to a whole record, after the change has been applied.
+// DropApproval deletes the approval of a change to a whole record, after the change has been applied. An approval is an
+// operator's decision that lets a change pass a brake or a similar check.
 func DropApproval(t *txn.Txn, system string, record crdt.RecordID) error {
 	if s, err := LoadHolds(t.Tx, system, record); err != nil || s.Approval("").Kind != model.Approved {
 		return err

@@ -21,6 +21,11 @@ import (
 // wasted.
 //
 // [AdvanceRefusals] starts the probes that are due.
+//
+// A write is denied if the system has refused the agent's account. It is blocked if a change of another record may remove the
+// cause, as when an order arrives before its customer. Any other refused write is invalid. A hint here is not a webhook, but a
+// sign that a group's cause may be gone, such as a similar write that has succeeded. A group's Releases is the number of its
+// holds to retry now.
 
 const (
 	// The delay between probes grows with the time since the group's newest refusal, within these limits.
@@ -66,6 +71,7 @@ func joinGroup(t *txn.Txn, h *model.Hold) error {
 			st.Groups = slices.Insert(st.Groups, i, &agentv1.RefusalGroup{Name: r.Group})
 		}
 		g := st.Groups[i]
+		// The limit of t.Now corrects the time after the clock was set back.
 		g.NewestMillis = min(max(g.NewestMillis, r.FirstMillis), t.Now)
 		if next := t.Now + probeDelay(r.Group, t.Now-g.NewestMillis); !known || next < g.ProbeMillis {
 			g.ProbeMillis = next
@@ -120,10 +126,12 @@ func HintRefusals(t *txn.Txn, system string, wrote bool, subjects ...string) err
 	return updateGroups(t, system, func(g *agentv1.RefusalGroup) bool {
 		_, subject, _ := strings.Cut(g.Name, " ")
 		concerned := slices.Contains(subjects, subject) || wrote && strings.HasPrefix(g.Name, deniedPrefix)
+		// Each hint moves HintedMillis one interval further ahead of the present. That limits the rate of hints.
 		hinted := t.Now
 		if IsNotYetDue(t, g.HintedMillis) {
 			hinted = g.HintedMillis
 		}
+		// Do nothing if the change is unrelated, a probe is due anyway, or the group has used up its burst of hints.
 		if !concerned || g.Releases > 0 || hinted-t.Now > (hintBurst-1)*hintIntervalMillis {
 			return false
 		}
@@ -222,7 +230,7 @@ func fireTimers(t *txn.Txn, system string) (nextMillis int64, err error) {
 
 // fireTimer handles a hold whose timer has expired. If the timer was for a retry, it releases the hold. Otherwise the hold's
 // quiet period is over, and the hold begins to alert. A write that another record blocks stays quiet for longer while the agent
-// has a backlog, because the change that unblocks the write may be in that backlog.
+// has a backlog of queued work or unread feed, because the change that unblocks the write may be in that backlog.
 func fireTimer(t *txn.Txn, h model.Hold) error {
 	if r := &h.Refusal; !r.Due && r.RetryMillis == timerMillis(r) {
 		r.RetryMillis = 0
@@ -278,7 +286,8 @@ func advanceGroup(t *txn.Txn, system string, g *agentv1.RefusalGroup) (needed bo
 	return len(waiting) > 0 || !probing || IsNotYetDue(t, g.HintedMillis), nil
 }
 
-// HintAfterWrite probes the groups of refused writes that resemble a write that has succeeded. in is the successful write.
+// HintAfterWrite probes the groups of refused writes that resemble a write that has succeeded. The intent is that of the
+// successful write.
 func HintAfterWrite(t *txn.Txn, system string, in *plan.Intent) error {
 	if found, err := HasRefusals(t, system); err != nil || !found {
 		return err

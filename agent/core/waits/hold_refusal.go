@@ -18,13 +18,16 @@ import (
 //
 // A write is blocked if a change of another record may remove the cause, as when an order arrives before its customer. A
 // blocked write is also retried on a timer of its own.
+//
+// To release a hold is to retry its write. The write is then due. A probe is the retry of one write of a group, to see whether
+// the group's cause is gone.
 
 const (
-	// blockedWaitMillis is how long a blocked write is repeated before its hold alerts. The changes of
+	// blockedWaitMillis is how long a blocked write is retried before its hold alerts. The changes of
 	// different records arrive in no particular order, and a delete takes about ten seconds longer than an edit.
 	blockedWaitMillis = 45 * 1000
-	// maxBlockedWaitMillis replaces blockedWaitMillis while the agent has a backlog, which may contain the change that unblocks
-	// the write.
+	// maxBlockedWaitMillis replaces blockedWaitMillis while the agent has a backlog of queued work or unread feed, which may
+	// contain the change that unblocks the write.
 	maxBlockedWaitMillis = 60 * 60 * 1000
 	// The delay between the retries of a blocked write starts at the minimum, and doubles up to the maximum.
 	minBlockedDelayMillis, maxBlockedDelayMillis = 2 * 1000, 512 * 1000
@@ -54,6 +57,8 @@ func Refuse(t *txn.Txn, h model.Hold, c model.RefusalCause) error {
 	}
 	h.Refusal = nextRefusal(&old, &h, c, t.Now)
 	wasAlerting := old.IsRefusal() && !old.Quiet
+	// The grace period is only for a hold that would alert, is not urgent, and does not alert already. A preview shows the hold
+	// without it.
 	if !h.Quiet && !c.Urgent && !t.IsPreview() && !wasAlerting {
 		h.Refusal.AlertMillis = alertTime(&old, &h, since, t.Config.Systems[h.System].RefusalGrace.Milliseconds(), t.Now)
 		h.Quiet = h.Refusal.AlertMillis != 0
@@ -85,7 +90,7 @@ func nextRefusal(old, h *model.Hold, c model.RefusalCause, nowMillis int64) mode
 	return r
 }
 
-// blockedRetryTime returns when to repeat a write that has been blocked for ageMillis. The time is a multiple of the delay, so
+// blockedRetryTime returns when to retry a write that has been blocked for ageMillis. The time is a multiple of the delay, so
 // that blocked writes are retried together. If two rows swap a unique value, their writes thus meet in one batch, however far
 // apart they arrived.
 func blockedRetryTime(ageMillis, nowMillis int64) int64 {
@@ -203,6 +208,8 @@ func rank(r *model.Refusal) uint64 {
 	if r.AlertMillis != 0 {
 		return last
 	}
+	// The high bits have the retries, and the low timeBits have the time in reverse. The 2 keeps the result above every rank that
+	// is returned above.
 	return (min(r.Retries, math.MaxUint16)+2)<<timeBits - last - 1
 }
 
@@ -227,6 +234,7 @@ func waitsOfRefusal(h *model.Hold) (rows []table.Row[*agentv1.Wait]) {
 	}
 	if h.IsRefusal() && !r.Due {
 		rows = append(rows, untilChanged(h.System, r.Parent).At(uint64(max(r.LastMillis, 0)), subject))
+		// A write with a retry time of its own is not probed, unless it is blocked.
 		if r.RetryMillis == 0 || isBlocked(r) {
 			rows = append(rows, untilProbed(h.System, r.Group).At(rank(r), subject))
 		}

@@ -21,6 +21,10 @@ import (
 // the backlog for bulk loads, and the live lane for everything else. An item is issued while its call is in flight.
 //
 // The scheduler takes items with [NextItem], and every change of an item's place in the queue goes through put.
+//
+// An item is fresh if its record was created or changed recently. A fresh item goes to the front of the backlog. An item backs
+// off while it waits for the retry of a failed call. A revision is the system's own version number of a record. "Stale" here is
+// said of a read whose result may be outdated, and not of a restored store.
 
 // MaxStartsPerStep limits the items that one step starts, so that a large feed batch does not cause
 // a large transaction.
@@ -181,6 +185,7 @@ func Postpone(t *txn.Txn, system string, it model.Item, old WorkState) error {
 // item's current state.
 func StartRead(t *txn.Txn, system string, it model.Item, old *WorkState) error {
 	state := *old
+	// This read serves all requests so far, so their traces are cleared. DueMillis now has the start of the read.
 	state.Issued, state.Requeue, state.Stale, state.DueMillis, state.Revision, state.Reason = true, false, false, t.Now, "", ""
 	if err := AddInFlight(t, system, model.CallRead, 1); err != nil {
 		return err
@@ -257,6 +262,7 @@ func (state *WorkState) Priority(nowMillis int64) connectors.Priority {
 	switch {
 	case state.Cause == model.CauseSweep:
 		return connectors.PrioritySweep
+	// A job's reads, and the items of the backlog that are not backdated, are bulk work.
 	case state.Cause == model.CauseJob, state.InBacklog && state.DueMillis > nowMillis-freshHeadStart.Milliseconds():
 		return connectors.PriorityBackfill
 	}
@@ -378,6 +384,7 @@ func HasUnreadLinked(t *txn.Txn, system string) (found bool, err error) {
 			return false, err
 		}
 		state, _, err := LoadWork(t, system, model.KeyItem(key))
+		// A listed record always counts. Any other record counts unless its read has failed or only the feed has queued it.
 		return state.Cause == model.CauseListing || state.Attempts == 0 && state.Cause != model.CauseFeed, err
 	})
 }

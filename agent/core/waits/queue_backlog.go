@@ -9,6 +9,9 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
+// Each lane is ordered by due time. To backdate an item is to give it a due time in the past, which moves it ahead. A listing is
+// a poll's list of changed records, and a system's first listing has all its records.
+
 // A system's work queue has two lanes. The backlog is the low-priority lane for bulk loads of new records, which come from a
 // first listing or from a partner's backfill. Work on linked records is in the live lane, and goes first.
 const (
@@ -37,6 +40,7 @@ func PriorityOfCreate(fresh bool, n int) connectors.Priority {
 // A fresh item that must wait is parked in the live lane, with model.CauseParked. It cannot wait in the backlog, which is
 // ordered by due time alone. There it would come after all other fresh items, and after any bulk load.
 func Unpark(t *txn.Txn, system string, it model.Item, old WorkState) error {
+	// The extra MaxFreshAge backdates the item further than the other fresh items.
 	return put(t, system, it, &old, &WorkState{DueMillis: t.Now - (freshHeadStart + plan.MaxFreshAge).Milliseconds(), Attempts: old.Attempts})
 }
 

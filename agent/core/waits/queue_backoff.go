@@ -10,6 +10,10 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
+// An item of the work queue backs off after a failed call: it waits for its next attempt, twice as long after each failure. An
+// item is missing if the system did not return its record, and issued while its call is in flight. The queue has two lanes, the
+// backlog for bulk loads and the live lane for all other work.
+
 // RetryLater queues a failed item with exponential backoff. The delay is at least wait. attempts is the number of the item's
 // earlier failures, and reason becomes its WorkState.Reason.
 func RetryLater(t *txn.Txn, system string, it model.Item, attempts uint64, wait time.Duration, reason string) error {
@@ -21,6 +25,7 @@ func RetryLater(t *txn.Txn, system string, it model.Item, attempts uint64, wait 
 	if ok {
 		old = &state
 	}
+	// The limit of 20 keeps the shift from overflowing.
 	backoff := min(model.MinRetryDelay<<min(attempts, 20), t.Config.MaxRetryDelay())
 	due := min(t.Now+max(max(backoff, wait).Milliseconds(), 1), latestDueTime(t))
 	return put(t, system, it, old, &WorkState{DueMillis: due, Attempts: attempts + 1, Reason: reason})

@@ -13,6 +13,9 @@ import (
 
 // This file has the ways to add an item to a system's work queue. Most of them end in [EnqueueItem]. An item is queued at most
 // once, so a further request merges with the earlier request. An item that is backing off after a failure keeps its due time.
+//
+// The backlog is the queue's low-priority lane for bulk loads of unlinked records. An item is issued while its read is in flight.
+// A revision is the system's own version number of a record.
 
 // EnqueueNow queues an item as due now, unless it is backing off.
 func EnqueueNow(t *txn.Txn, system string, it model.Item) error {
@@ -84,6 +87,8 @@ func EnqueueItem(t *txn.Txn, system string, it model.Item, dueMillis int64, fres
 		state.Requeue = true
 		return put(t, system, it, &old, &state)
 	case state.Attempts > 0 || state.DueMillis <= dueMillis:
+		// An item of the backlog may have to move: to the live lane if its record is linked by now, or to the front if it is
+		// fresh.
 		mayMove := state.InBacklog && (it.Kind == model.ItemKey || fresh)
 		if !mayMove {
 			return nil
@@ -108,6 +113,8 @@ func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision str
 	if err := EnqueueItem(t, system, it, t.Now, fresh, cause); err != nil {
 		return err
 	}
+	// needsRead is true if an earlier request still waits for a read. Unless that request was for the same revision, the read
+	// must not be dropped, so no revision is stored.
 	needsRead := queued && (!before.Issued || before.Requeue)
 	if revision == "" || needsRead && before.Revision != revision {
 		return nil
@@ -128,7 +135,7 @@ func EnqueueNamed(t *txn.Txn, system string, key connectors.Key, revision string
 	return EnqueueRevision(t, system, key, revision, true, cause)
 }
 
-// EnqueueInOtherSystems enqueues a record of type p.Record in all its systems except from, which may be "".
+// EnqueueInOtherSystems enqueues a record of type p.Record in all its systems except for the system named from, which may be "".
 func EnqueueInOtherSystems(t *txn.Txn, from string, p *pact.Pact, record crdt.RecordID) error {
 	for _, system := range t.SystemsFor(p.Name, p.Record) {
 		if system == from {
@@ -173,6 +180,7 @@ func Wait(t *txn.Txn, w plan.Wait) (err error) {
 	} else {
 		err = EnqueueItem(t, w.System, w.Item, w.AtMillis, w.Fresh, w.Cause)
 	}
+	// Unless the wait is plain, it has details that the calls above have not stored.
 	plain := w.Reason == "" && !w.Missing && w.Cause == model.CauseOther && w.Attempts == 0
 	if err != nil || plain {
 		return err

@@ -9,6 +9,10 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 )
 
+// A listing is a system's answer to a poll, with the records that have changed. In a system's state, ListedMillis is the time of
+// the latest complete listing. ProcessedMillis is the time of the latest listing whose unlinked records have all been read, and
+// CheckedMillis is when the queue was last scanned to find that out.
+
 // maxUnreadWait limits the wait for unread listed records, since one of them may never be readable.
 const maxUnreadWait = time.Hour
 
@@ -18,6 +22,8 @@ const maxUnreadWait = time.Hour
 // model.MinRetryDelay.
 func PollListingProcessed(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
 	st, err := LoadSystemState(t.Tx, system)
+	// since reports whether the time at is no earlier than from. A time in the future does not count, because the clock was set
+	// back after it was stored.
 	since := func(from, at int64) bool { return from <= at && at <= t.Now }
 	switch {
 	case err != nil || !since(sinceMillis, st.ListedMillis):

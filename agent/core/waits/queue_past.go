@@ -39,9 +39,11 @@ func PastQuery(st *SystemState) (q connectors.Query, ok bool) {
 // more is true if the period has another page. AdvancePast ignores a page of a listing that has been replaced since.
 func AdvancePast(st *SystemState, until time.Time, next connectors.Cursor, more bool) {
 	switch q, ok := PastQuery(st); {
+	// The page does not belong to the current period.
 	case !ok || !q.Until.Equal(until):
 	case more:
 		st.Past.Cursor = next
+	// The last period has ended.
 	case q.Since.IsZero():
 		st.Past = nil
 	default:
@@ -49,8 +51,8 @@ func AdvancePast(st *SystemState, until time.Time, next connectors.Cursor, more 
 	}
 }
 
-// EnqueuePast is [EnqueueRevision] for a record from the past. updated is when the record was last changed. The backlog takes
-// the most recently changed records first.
+// EnqueuePast is [EnqueueRevision] for a record from the past. updated is when the record was last changed. The backlog, which is
+// the work queue's lane for bulk loads, takes the most recently changed records first.
 func EnqueuePast(t *txn.Txn, system string, key connectors.Key, revision string, updated time.Time, cause model.WorkCause) error {
 	it := model.KeyItem(key)
 	_, queued, err := LoadWork(t, system, it)
@@ -73,6 +75,7 @@ func EnqueuePast(t *txn.Txn, system string, key connectors.Key, revision string,
 	const millisPerStep = 20_000
 	steps := min((st.Past.StartMillis-updated.UnixMilli())/millisPerStep, day.Milliseconds())
 	due := min(st.Past.StartMillis-day.Milliseconds()+steps, t.Now)
+	// The lower bound keeps the item behind the records that users have just changed, which are backdated by freshHeadStart.
 	return put(t, system, it, nil, &WorkState{DueMillis: max(due, t.Now-freshHeadStart.Milliseconds()/2), Cause: cause, Revision: revision})
 }
 

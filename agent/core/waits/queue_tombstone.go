@@ -14,7 +14,8 @@ import (
 
 // A system that deletes records for good reports each deletion only once, in its change stream. The agent therefore stores a
 // tombstone for the key, in the same transaction as the cursor. The tombstone takes effect when the next read of the key finds
-// nothing. So a record that was created again in the meantime is not deleted.
+// nothing. So a record that was created again in the meantime is not deleted. These tombstones are rows in the agent's store, and
+// not ops.
 
 // unlinkedTombstoneTTL is the age from which a sweep removes the tombstone of an unlinked key.
 const unlinkedTombstoneTTL = 24 * time.Hour

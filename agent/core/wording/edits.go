@@ -9,6 +9,8 @@ import (
 )
 
 // This file has the notes about a change that did not sync: it has lost a conflict, was not sent, or was not accepted.
+//
+// A side is a partner or another system with which the ticket is synced. An entry is a comment or a worklog.
 
 // Change is something that a user has done to a ticket.
 type Change struct {

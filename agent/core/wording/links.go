@@ -16,7 +16,7 @@ type Relation uint8
 // The relations.
 const (
 	LinkedTo    Relation = iota // both tickets existed before they were linked
-	EscalatedTo                 // a desk has passed the ticket on to a team
+	EscalatedTo                 // a help desk has passed the ticket on to a team
 	CopiedTo
 	CopiedFrom
 	Follows // the ticket only receives the status and the comments
@@ -164,7 +164,8 @@ func Restricted(with Side) string {
 		"or has only internal notes. To share it, lift the restriction, or add a public reply if it has none.", with)
 }
 
-// The templates of the notes that the setup puts under a binding's on_change.
+// The templates of the notes that the setup puts under a binding's on_change, the key that lists the notes to write when a
+// received field changes.
 const (
 	StatusChanged    = "{$ticket} is now {status}."
 	StatusNamed      = "{$ticket} is now {status_name}."

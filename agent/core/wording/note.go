@@ -31,7 +31,8 @@ func paragraph(format string, args ...any) Block {
 func quote(text string) Block { return Block{text: text, isValue: true} }
 
 // Render returns the note in the format of a system's comments. Quoted values are shortened until the note fits the system's
-// length limit. finish is applied to the CommonMark before the conversion, for example to add a mark.
+// length limit. finish is applied to the CommonMark before the conversion, for example to add the hidden note mark by which the
+// agent recognizes its notes.
 func (n Note) Render(caps connectors.CollectionCapabilities, finish func(markdown string) string) (string, error) {
 	format := cmp.Or(markup.Format(caps.Format), markup.Plain)
 	for limit := maxValueLength; limit >= minValueLength; limit /= 2 {
