@@ -28,6 +28,12 @@ import (
 // The work starts in AdvanceDisclosure. For each version of the pact, the agent first sweeps its systems, to learn of deleted
 // records. It then scans the local feed, makes every record due, and visits the due records. noteForDisclosure makes a record due
 // again.
+//
+// Terms: A later member is a site that joined after this site. Keyring.Joins returns the pact versions in which this site (own)
+// and the newest member (last) joined. An op predates a member if it is sealed with a key from before that member joined. A view
+// of a pact is the pact as seen from one record type, which is p.Record. A register of another type belongs to an entry, such as a
+// comment. The lifecycle register says whether a record is live or deleted. The step's budget limits how much one transaction
+// writes.
 
 const (
 	// maxRecordsPerStep limits the due records that one step visits.
@@ -56,7 +62,10 @@ func noteForDisclosure(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 		return nil
 	}
 	switch {
+	// The record's sharing or its merge has changed, or the newest member cannot open the value.
 	case key.Field.IsUnshared(), key.Field == crdt.FieldMergedInto, t.Config.Keyring.PredatesMember(&r.Op):
+	// A lifecycle op matters unless it is the first op of a record that was shared after the newest member joined. So it matters
+	// if it is from before that join, if it replaces an earlier version, as an undelete does, or if it belongs to an entry.
 	case key.Field == crdt.FieldLifecycle && (r.Op.PactVersion < last || r.Op.Base != crdt.Base{} || key.Type != p.Record):
 	default:
 		return nil
@@ -79,10 +88,12 @@ func noteForDisclosure(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 }
 
 // AdvanceDisclosure publishes some of the value keys that are due, and requests another step if more may be due. It waits until
-// the feed f has been read to its head under the pact's active version, because a stale local feed has values that are no longer
+// the feed f has been read to its head under the pact's active version, because a local feed that lags has values that are no longer
 // current.
 func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 	p := t.Config.Pacts[name]
+	// There is nothing to do if the pact is not configured, if no site has joined after this site, if the active version does not
+	// have the newest member yet, or if no system uses the pact.
 	if own, last := t.Config.Keyring.Joins(name); p == nil || last <= own || last > p.Version || len(t.SystemsOf(name)) == 0 {
 		return nil
 	}
@@ -91,6 +102,7 @@ func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *localfeed.Feed) error {
 		return err
 	}
 	feedIsCurrent := f.Complete() && f.Keys.CaughtUpVersion == p.Version
+	// Draining means that the agent is about to stop. The current keys are needed to seal the disclosures.
 	if len(scan.Sweeping) > 0 || t.Config.Draining || !feedIsCurrent || !t.Config.Keyring.HasCurrentKeys(name) {
 		return nil
 	}

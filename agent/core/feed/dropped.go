@@ -20,9 +20,11 @@ import (
 // The report is a hold that blocks nothing. There is one hold for each code and each site that an op names as its author, and the
 // hold describes the newest such op. If an operator has acknowledged the hold, it alerts again at the next dropped op.
 func DropReceivedOp(t *txn.Txn, name crdt.Pact, op *crdt.Op, code, reason string) error {
+	// The local feed now differs from the partners' feeds, which must not raise an alarm against the hub.
 	if err := reports.RecordDropped(t, name, op.Key); err != nil {
 		return err
 	}
+	// For a conflict record, report the losing op inside it, because that op has the signature.
 	if inner, err := crdt.Authored(op); err == nil {
 		op = inner
 	}
@@ -59,6 +61,8 @@ func DropReceivedOp(t *txn.Txn, name crdt.Pact, op *crdt.Op, code, reason string
 }
 
 // dropUnverified reports the ops of a batch that failed verification.
+//
+// Here a batch is one delivery of the feed, and verification is the check of an op's signature and author.
 func dropUnverified(t *txn.Txn, e *event.FeedBatch) error {
 	for i := range e.Unverified {
 		u, code := &e.Unverified[i], model.CodeOpForged

@@ -15,6 +15,10 @@ import (
 
 // This file has two decisions about an entry (a comment, worklog or attachment) that arrives in the feed: whether it must be held
 // as unreadable, and whether a system has to sync it.
+//
+// An entry has a content register, which also names the entry's parent record, and a lifecycle register, which says whether the
+// entry is deleted. Its link in a system has a digest of the content that the local copy stands for (SharedDigest), and says
+// whether that copy is gone.
 
 // holdIfUnreadable holds a received entry that fails authentication, cannot be decoded, or fits only an earlier version of the
 // pact. It opens the hold in each system that would receive the entry. If content is a readable version, it closes that hold
@@ -64,6 +68,7 @@ func needsSync(t *txn.Txn, system string, parent crdt.RecordID, content *crdt.Re
 		return !link.Gone, nil
 	}
 	val, err := t.Open(&content.Op)
+	// Without the content or the link's digest, nothing shows that the copy is outdated.
 	if err != nil || link.SharedDigest == "" {
 		return false, nil
 	}

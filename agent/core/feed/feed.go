@@ -34,6 +34,12 @@ import (
 //
 // The feed also returns this agent's own ops, which are called echoes here. A follower is an additional local record that
 // receives only the status and some comments of a shared record.
+//
+// Other terms: A batch here is one delivery of the feed, and not a signed batch. A view of a pact is the pact as seen from one
+// record type, which is p.Record. A register of another type belongs to an entry, such as a comment. A reserved field belongs to
+// the protocol, like the lifecycle register, which says whether a record is live or deleted. An erasure removes a record's data
+// for good. A merge register names the record that a duplicate was merged into. To offer a record is to have this step either
+// start its write or queue it.
 
 // HandleFeedBatch stores a batch's registers in the local feed, enqueues the affected records, and
 // advances the feed cursor.
@@ -54,6 +60,7 @@ func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 	if e.Entries, err = dropRetired(t, &e, &f); err != nil {
 		return err
 	}
+	// Another copy of this agent has emitted ops under this very incarnation, so this copy stops.
 	if cloned, err := hasClonedOps(t, &e); err != nil {
 		return err
 	} else if cloned {
@@ -69,6 +76,7 @@ func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 	f.MaxHead = max(f.MaxHead, f.Head)
 	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head
 	if f.Offset >= f.Head {
+		// The feed omits replaced versions, so the local feed is known to be complete only at the head.
 		f.CompleteThrough = f.Offset
 		advanceKeyCutoff(t, e.Pact, &f)
 	}
@@ -124,6 +132,8 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, to *localfeed.Receiver, caugh
 	if err != nil {
 		return err
 	}
+	// stored is now the previous version. After an applied echo, the shadows have r's version, and need no origin of the previous
+	// version.
 	if changed && !applied && !stored.IsZero() {
 		if err := saveReplacedOrigin(t, &stored); err != nil {
 			return err
@@ -274,8 +284,8 @@ type arrival struct {
 	caughtUp bool
 }
 
-// processRegister indexes a stored register and enqueues the work that the register may cause. p is the pact's view for the
-// register's type.
+// processRegister enqueues the work that a stored register may cause. It also adds the record to the indexes by natural key and by
+// identifiers, through which a local record finds its shared record. p is the pact's view for the register's type.
 func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 	key := r.Op.Key
 	if key.Type != p.Record {
@@ -290,17 +300,21 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 			return err
 		}
 	}
+	// An owned register is one that only one site writes; see processOwnedRegister.
 	_, owned := key.Field.Owner()
+	// Readers are the records whose binding expressions read this record, for example through a reference.
 	if a.changed && (!owned || key.Field.IsUnshared()) {
 		if err := refs.WakeReaders(t, key); err != nil {
 			return err
 		}
 	}
 	if a.changed && key.Field.Reserved() {
+		// If this agent has deleted the record, schedule the time at which the deleted record is erased.
 		if err := erasure.NoteDeletion(t, r); err != nil {
 			return err
 		}
 	}
+	// In this register, a system reports what it could not apply, which includes redacted text that it still has.
 	if _, _, held := key.Field.HeldOf(); held {
 		return reports.ReceiveKept(t, p, r)
 	}
@@ -345,6 +359,7 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
 	key := r.Op.Key
 	if site, system, ok := key.Field.LinkOf(); ok {
+		// A null link says that the record has left the scope of that system.
 		if model.IsNullLink(t.Config.Keyring, r) {
 			if err := waits.EnqueueIfHeld(t, key, model.CodeKeyOutOfScope); err != nil {
 				return err
@@ -373,6 +388,7 @@ func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
 	if links.IsAbsence(key.Field) {
 		return links.ReceiveAbsence(t, key)
 	}
+	// An existing record that could not be matched may have lacked only this number.
 	if _, _, numbers := key.Field.NumberOf(); numbers && a.changed {
 		if err := waits.EnqueueIfHeld(t, key, model.CodeExistingUnmatched); err != nil {
 			return err
@@ -381,7 +397,7 @@ func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
 	if a.changed || !a.caughtUp {
 		return reports.IndexNumber(t, r)
 	}
-	return nil // cutoffs change nothing in a system
+	return nil // an unchanged register needs no work
 }
 
 // receiveUnshared handles the register that says whether a record is still shared. It offers the record to each system that lacks
@@ -409,7 +425,7 @@ func isUndelete(old, r *crdt.Register) bool {
 	return r.Op.Key.Field == crdt.FieldLifecycle && !old.IsZero() && plan.IsValidDelete(old) && !plan.IsDeleted(r)
 }
 
-// receiveChild handles a register of an entry, such as a comment, and indexes the entry under its parent. Once the entry's
+// receiveChild handles a register of an entry, such as a comment, and lists it among its parent's entries. Once the entry's
 // content and lifecycle have both arrived, receiveChild enqueues the parent in each system whose copy of the entry is missing or
 // outdated.
 func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
@@ -430,6 +446,7 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 	if err := localfeed.AddChild(t.Tx, key.Pact, parent, key.Record); err != nil {
 		return err
 	}
+	// If the parent is erased, the entry comes from a site that had not seen the erasure, and is removed too.
 	if erased, err := erasure.Resume(t, plan.RegisterKey(p, parent, "")); err != nil || erased {
 		return err
 	}
@@ -443,6 +460,7 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 		}
 	}
 	for _, system := range t.SystemsForKey(key) {
+		// If the parent was merged into another record, that record gets the entry.
 		parent, err := links.SurvivorOf(t, system, parent)
 		if err != nil {
 			return err
@@ -456,6 +474,7 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 		if sh == nil || sh.IsFollower() {
 			continue
 		}
+		// A copy report says that a system's copy of the entry still has content that the author has withdrawn.
 		if entries.IsCopyReport(key.Field) {
 			if err := pipeline.RunForEntry(t, system, sh.ID, key.Record, func(p *entries.Planner) { entries.ReceiveCopyReport(p, key) }); err != nil {
 				return err
@@ -503,6 +522,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 				return err
 			}
 		}
+		// A fresh record was shared recently, and is created ahead of the older records that wait in the queue.
 		fresh := t.IsFresh(life.Op.Stamp)
 		if fresh && key.Field == crdt.FieldLifecycle {
 			if err := noticeQueued(t, system, r, crdt.RecordID{}, a); err != nil {
@@ -512,6 +532,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 		t.Offer(txn.Offer{System: system, Record: key.Record, Fresh: fresh})
 		return nil
 	}
+	// The shadow has this version, so only the version's origin can be new. An open conflict may be waiting for that origin.
 	if f, observed := sh.Fields.Lookup(key.Field); observed && f.Version.ID == r.Op.ID() {
 		if !saveOrigin(t, system, sh, r) {
 			return nil
@@ -561,6 +582,7 @@ func noticeQueued(t *txn.Txn, system string, r *crdt.Register, parent crdt.Recor
 	if err != nil || r.Origin.Epoch != f.Epoch {
 		return err
 	}
+	// Convert the stamp to the agent's clock, which is AheadMillis ahead of the hub's.
 	edited := r.Op.Stamp.Millis() + t.Self.AheadMillis
 	if txn.RankOf(t, r) == plan.RankYields {
 		edited = t.Now // its stamp is not the time of the edit; see plan.Op.SetStamp

@@ -19,6 +19,11 @@ import (
 // agent that the store does not know. So after a start, no record is read or written before the
 // first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
 // hub, are detected in the feed.
+//
+// Terms: A forgotten op is an op of this agent that the store does not know. An op's author includes the incarnation, and each
+// author numbers its ops in sequence. To reissue an op is to emit its value again under a new ID. A share is one author's register
+// of a counter, and a delta is a change of that share. RestoreHead is the offset up to which records of the feed may exist in a
+// system although the store has no link for them.
 
 // HandleHandshake starts a session for one pact, and requests that the outbox be sent from its first op. It detects three unusual
 // situations. If the hub has ops of this agent that the store lacks, either the store is stale, or another copy of the agent has
@@ -41,12 +46,15 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 	}
 	// The unknown ops come from a newer copy of the agent only if this is a reconnection. At a pact's first handshake after a
 	// start, they mean a stale store, even if this copy already holds the lease of another pact.
+	// On a reconnection, this copy has taken a lease, has had a handshake for this pact, and is not newer than the hub's
+	// incarnation.
 	if stale && t.Self.Leased != 0 && f.HeadKnown() && known >= t.Self.Incarnation {
 		return markSuperseded(t, known)
 	}
 	// The hub has ops of this agent, but the store has never seen the hub. So the store replaces a lost store, even if the
 	// agent's credentials suggest a first start.
 	if stale && f.Epoch == 0 {
+		// The changes that the lost store has missed were live edits, and must not count as a backfill.
 		if err := intents.ForgetFirstLoad(t, e.Pact); err != nil {
 			return err
 		}
@@ -82,6 +90,7 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 			return err
 		}
 	}
+	// Continue under an incarnation above all that the hub knows, so that no new op reuses an ID.
 	if hubRestored || stale {
 		if err := t.RenewIncarnation(known); err != nil {
 			return err
@@ -126,6 +135,8 @@ func reopenOutbox(t *txn.Txn, e event.Handshake) error {
 	}
 	gap := len(all)
 	for i := 1; i < len(all); i++ {
+		// After names the op that preceded this op when it was emitted. There is a gap if that op has left the outbox, and the hub
+		// has not seen it either.
 		before := all[i].After
 		if before != all[i-1].Op.ID() && seen[before.Author] < before.Seq {
 			gap = i
@@ -197,6 +208,7 @@ func markStoreStale(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, head crdt.Off
 	t.AddEffect(effect.Notice{Kind: effect.NoticeStaleStore, Pact: name})
 	t.Self.Generation++
 	f.RestoreHead = head
+	// The store does not know which deltas were emitted for the counters of its open creates after the backup.
 	if err := fields.DropCountersFromCreates(t, name); err != nil {
 		return err
 	}
@@ -240,6 +252,7 @@ func isForgottenOp(t *txn.Txn, name crdt.Pact, r *crdt.Register) (bool, error) {
 	if _, waits, err := outbox.Find(t.Tx, name, r.Op.ID()); err != nil || waits {
 		return false, err
 	}
+	// The register of an erased record is missing from the store on purpose.
 	if void, err := txn.IsVoid(t, key); err != nil || void {
 		return false, err
 	}

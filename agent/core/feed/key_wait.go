@@ -19,6 +19,9 @@ import (
 // processes the register when the keyring has that key. Until then, only the work that needs the register's value waits.
 //
 // A key is withheld if this site will never get it, because the site joined the pact after the key was replaced.
+//
+// A view of a pact is the pact as seen from one record type, which is p.Record. A register of another type belongs to an entry,
+// such as a comment. A value key opens one single value, and is how a site gets the values whose ordinary key is withheld.
 
 // KeyGrace is how long a key may normally take to arrive. A longer wait is reported.
 const KeyGrace = 30 * time.Second
@@ -40,6 +43,8 @@ func awaitKey(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp bool) error {
 	if stored.Compare(r) != 0 {
 		return nil // the local feed has a newer version
 	}
+	// The kind says which work depends on the register. All kinds but WaitLive began before the feed had caught up, and make
+	// AwaitsKeys delay the sync.
 	w := localfeed.KeyWait{Register: key, KeyID: keyring.KeyID(&r.Op), Kind: localfeed.WaitOther, SinceMillis: t.Now}
 	switch {
 	case caughtUp:
@@ -199,6 +204,7 @@ func AwaitsKeys(t *txn.Txn, name crdt.Pact) (bool, error) {
 		return false, err
 	}
 	deadline := waits.CatchUpMillis + KeyGrace.Milliseconds()
+	// CatchUp counts the waits that began before the feed had caught up. If CatchUpMillis is in the future, the clock went back.
 	if waits.CatchUp == 0 || t.Now >= deadline || t.Now < waits.CatchUpMillis {
 		return false, nil
 	}

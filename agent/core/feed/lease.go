@@ -22,6 +22,10 @@ import (
 // caught up with the feed, writes a lease register in each pact. A copy that has taken a lease and
 // then sees a newer incarnation (in the lease, a handshake or a refusal) is superseded: it stops
 // until an operator makes it take over. A copy never yields to an older incarnation.
+//
+// The leases are registers of a pseudo-record, crdt.LeaseRecord. t.Self is this copy's stored identity. Its fields Leased,
+// Superseded and LeaseRefused are incarnations, or 0: the incarnation that took the lease, that took over from this copy, and
+// whose lease the hub refused.
 
 func leaseKey(t *txn.Txn, name crdt.Pact) crdt.Key {
 	return crdt.Key{
@@ -84,6 +88,8 @@ func receiveLease(t *txn.Txn, r *crdt.Register) error {
 // hasClonedOps reports whether a batch has an op of this incarnation that its outbox never
 // numbered: the machine was cloned while running, or two copies drew the same nonce. Neither copy
 // is newer, so both may stop.
+//
+// The nonce is the random part of an incarnation's number. The batch is one delivery of the feed.
 func hasClonedOps(t *txn.Txn, e *event.FeedBatch) (bool, error) {
 	self, newest := t.Author(), crdt.Seq(0)
 	for i := range e.Entries {
@@ -100,6 +106,7 @@ func hasClonedOps(t *txn.Txn, e *event.FeedBatch) (bool, error) {
 
 // markSuperseded stops this copy of the agent, because the copy with the given incarnation has taken over.
 func markSuperseded(t *txn.Txn, incarnation uint64) error {
+	// The value is at least 1, because 0 means that this copy is not superseded.
 	t.Self.Superseded = max(incarnation, 1)
 	return t.SaveIdentity()
 }
@@ -119,7 +126,7 @@ func dropRefusedLease(t *txn.Txn, e outbox.Entry, reason string) error {
 
 // An agent tells its partners about paused systems in the value of its lease register. The value is null, or a map with an
 // element for each system that has something to announce. The element has the pause's since, until and notice, and the parts of
-// the system's Notifier. The value has no effect on syncing.
+// the system's Notifier, which says that the system may notify its users of a backfill. The value has no effect on syncing.
 
 // AnnouncedPause is a pause that an agent has published. By and Reason are not published.
 type AnnouncedPause struct {

@@ -15,6 +15,8 @@ import (
 // The agent limits the bytes that it stores for each other site, so that a partner cannot fill its disk even if the hub enforces
 // no limit. Once the agent has dropped an op of a site, it also drops smaller ops of that site that would still fit. Otherwise a
 // ticket could be created without its long description. The dropping lasts until the feed is read from the start again.
+//
+// A batch here is one delivery of the feed. A site's DroppingAt is the limit at which the dropping began, or 0.
 
 // receiveWithinLimit stores the registers of a batch, except those beyond their site's limit.
 func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {
@@ -38,12 +40,14 @@ func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error
 		if e.Entries[i].Op.Key.Pact != e.Pact {
 			continue // a correct hub never sends this
 		}
+		// The agent's own ops have no limit, and a run of them can often be stored at once.
 		if n, err := receiveEcho(t, to, e.Entries[i:]); err != nil {
 			return err
 		} else if n > 0 {
 			i += n - 1
 			continue
 		}
+		// Fill in the digest and the decrypted value, if the driver has left them out.
 		r := complete(t, &e.Entries[i])
 		site := to.Of(r.Op.Author.Site)
 		fits, err := fitsLimit(t, r, site, limit)
@@ -93,6 +97,7 @@ func fitsLimit(t *txn.Txn, r *crdt.Register, site *localfeed.SiteUsage, limit in
 			return true, nil // r is not newer than the stored version, so it changes nothing
 		}
 		privileged = privileged || key.Field == crdt.FieldLifecycle || size < quota.Size(&old.Op)
+		// The replaced version frees room only for the site that wrote it.
 		if old.Op.Author.Site == site.Site {
 			size -= quota.Size(&old.Op)
 		}
@@ -111,6 +116,7 @@ func stopDropping(t *txn.Txn, name crdt.Pact, usage *localfeed.Usage) error {
 			continue
 		}
 		site.DroppingAt = 0
+		// The hold belongs to the system "" if the pact had no system when the op was dropped.
 		for _, system := range append([]string{""}, t.SystemsOf(name)...) {
 			if err := waits.CloseHold(t, system, model.DropReportID(name, site.Site, model.CodeOpOverLimit), ""); err != nil {
 				return err

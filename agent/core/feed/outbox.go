@@ -29,6 +29,12 @@ import (
 // This file handles the hub's answers to the ops that the agent has published, starting in HandleAcked. An accepted op stays in
 // the outbox until the feed covers it, which means that the feed has delivered the op or a version that replaces it. A refused op
 // is dropped from the outbox. The agent then reissues its value as a new op, or holds the edit for an operator.
+//
+// Terms: An entry here is an op in the outbox. The clock correction, AheadMillis, is subtracted from the agent's clock for stamps,
+// because the hub refuses a stamp in its future ("stamp.future"). The hub also refuses a stamp that is not above the op's base
+// ("stamp.base"), an ID that another op has ("seq.reused"), and an op of an incarnation that a newer one has replaced
+// ("author.superseded"). A reserved field belongs to the protocol, like the lifecycle register, which says whether a record is
+// live or deleted.
 
 // calibrateClock lowers the stored clock correction when the agent's clock is less far ahead of the
 // hub's than before. Otherwise edits would be backdated forever. hubMillis is the hub's clock, or 0
@@ -66,6 +72,7 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 			if refused, _, err = outbox.Find(t.Tx, e.Pact, result.Op); err == nil {
 				err = handleRefusedOp(t, refused, result.Reason, e.HubMillis)
 			}
+		// The hub has neither applied nor refused the op, so send the outbox again from its first op.
 		default:
 			t.RequestPublish(e.Pact, true)
 		}
@@ -76,6 +83,7 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 	if err := trimOutbox(t, &f, e.Pact); err != nil {
 		return err
 	}
+	// Deleted records are erased after some time. That is checked here, because it needs the hub's clock.
 	return erasure.Expire(t, e.Pact, &f, e.HubMillis)
 }
 
@@ -110,6 +118,7 @@ func trimOutbox(t *txn.Txn, f *localfeed.Feed, name crdt.Pact) error {
 		if err := stored.Register(&e.Op.Key, &r); err != nil {
 			return false, err
 		}
+		// The op counts as received if the local feed has the op itself, or its author's next edit on top of it.
 		if received := r.Op.ID() == id || r.Op.Author == id.Author && r.Op.Base.Pred == id; !received && !complete {
 			return false, nil
 		}
@@ -176,6 +185,7 @@ func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64)
 	if quota.IsLimit(reason) {
 		return nil // the op waits in the outbox, and the driver sends it again when the site has room
 	}
+	// CodeFreed means that the op was refused for a limit, and that the site has room again. That needs no notice.
 	if reason != quota.CodeFreed {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeRefused, Pact: key.Pact, Record: key.Record, Field: key.Field, Code: reason})
 	}
@@ -230,6 +240,8 @@ func holdDroppedOp(t *txn.Txn, op *crdt.Op, onBase shadow.Version, code, message
 		if err != nil {
 			return err
 		}
+		// merge is true if op combines an edit of this system with a concurrent edit. The edit is then this system's, whichever
+		// version the shadow has.
 		merge, err := fields.IsMergeOf(t, system, op)
 		if err != nil {
 			return err
@@ -341,6 +353,7 @@ func baseStampBound(t *txn.Txn, e *outbox.Entry) (crdt.Stamp, error) {
 // reissueOp appends a copy of a dropped op to the outbox, under the current incarnation. A sealed value is bound to its op, so
 // the value is opened and sealed again. ok is false if that is impossible, as when the agent has no current key.
 func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (version shadow.Version, ok bool, err error) {
+	// A link register is sealed with the agent's private link key, and not with a key of the pact.
 	private, open := keyring.HasLinkKey(&old), t.Open
 	if private {
 		open = t.LinkKey().Open
@@ -351,6 +364,7 @@ func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (versi
 	}
 	op := old
 	op.Stamp, op.Base = stamp, base
+	// Each incarnation writes only its own share of a counter, so the delta of an earlier incarnation moves to the current share.
 	if counter, author, share := old.Key.Field.ShareOf(); share && author != t.Author() {
 		if op, v, ok, err = fields.MoveToOwnShare(t, old, counter, stamp); err != nil || !ok {
 			return version, false, err

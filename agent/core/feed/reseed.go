@@ -73,6 +73,7 @@ func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, siz
 	part.Next, part.End = f.Reseed.Next, true
 	at, total := crdt.Position{Epoch: f.Epoch, Offset: f.Reseed.Head}, 0
 	err = localfeed.ScanSigned(tx, name, f.Reseed.Next, func(key []byte, r crdt.Register) error {
+		// Skip a version that has no position in any feed, or that the hub's backup included.
 		if r.Origin.IsZero() || f.Lineage.Covers(at, r.Origin) {
 			return nil
 		}
@@ -97,8 +98,12 @@ func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, siz
 
 // feedForNewEpoch returns the feed state for a new epoch. It opens a reseed if an older epoch was
 // read.
+//
+// RestoreHead is the offset up to which records may exist in a system without a link, or 0 if the store was never restored. An
+// offset of the old epoch means nothing in the new epoch, so only the fact that it was not 0 is kept.
 func feedForNewEpoch(f *localfeed.Feed, e *event.Handshake) localfeed.Feed {
 	covered := f.PastEpochs
+	// CompleteThrough is the last head that the agent reached in the old epoch. The local feed is complete only up to there.
 	if f.CompleteThrough > 0 {
 		covered = append(covered, crdt.Position{Epoch: f.Epoch, Offset: f.CompleteThrough})
 	}

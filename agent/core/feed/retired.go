@@ -21,6 +21,9 @@ import (
 //
 // The exception is a restored hub, to which members may still reseed such ops. An agent that did not see the removal happen
 // within one epoch may lack these ops. It accepts them for reseedGrace if their origin is in an earlier epoch.
+//
+// Two pact versions serve as cutoffs. CaughtUpVersion is the version under which the agent last reached the head in this epoch,
+// and applies to the ops of this epoch. ClosedVersion applies to reseeded ops too. A batch here is one delivery of the feed.
 
 // reseedGrace is how long after catching up in an epoch the agent accepts reseeded ops of removed keys.
 const reseedGrace = 7 * 24 * time.Hour
@@ -78,6 +81,7 @@ func checkLateOp(t *txn.Txn, r *crdt.Register, f *localfeed.Feed) (code, reason 
 	if r.Op.PactVersion >= cutoff || r.Op.Key.Field.IsConflict() {
 		return "", "", nil
 	}
+	// withdrawn and retired are the pact versions that took away the op's right and the op's key, or 0.
 	var withdrawn uint32
 	if p := t.Config.Pacts[r.Op.Key.Pact]; p != nil {
 		withdrawn = p.WithdrawnIn(&r.Op)

@@ -17,6 +17,10 @@ import (
 // This file signs the agent's new ops, and prepares a shortcut for their echo, that is, their return in the feed. The echo of an
 // ordinary local edit causes no work. prepareEcho recognizes such a batch when it is signed, and receiveEcho later stores the
 // whole batch at once, without calling receiveRegister for each op.
+//
+// An entry here is an op in the outbox. It is Applied if all of this agent's systems had its version when it was emitted. The
+// indexes let a local record find its shared record by natural key or by identifiers. A follower is an additional local record
+// that receives only the status and some comments of a shared record.
 
 // SignOps signs the ops that a step has emitted. It must be the step's last action before [txn.Txn.Finish].
 func SignOps(t *txn.Txn) error {
@@ -45,6 +49,8 @@ func SignOps(t *txn.Txn) error {
 // index each of the batch's ops, provided that nothing else reaches their records first. prepareEcho does that indexing in
 // advance.
 func prepareEcho(t *txn.Txn, entries []*outbox.Entry) (bool, error) {
+	// Each op must be applied already, or be bookkeeping that needs no write: the note that a backfill has shared the record, or a
+	// link.
 	backfill := crdt.BackfillField(t.Config.Site, t.Config.Agent)
 	if slices.ContainsFunc(entries, func(e *outbox.Entry) bool { return !e.Applied && e.Op.Key.Field != backfill && !isQuietLink(t, &e.Op) }) {
 		return false, nil
@@ -52,6 +58,7 @@ func prepareEcho(t *txn.Txn, entries []*outbox.Entry) (bool, error) {
 	for i, e := range entries {
 		key := e.Op.Key
 		p := t.Config.View(key.Pact, key.Type)
+		// Check each record once. The echo causes work if the record has an open conflict, or was merged into another record.
 		if i == 0 || key.Record != entries[i-1].Op.Key.Record {
 			if open, err := localfeed.ConflictsOf(t.Tx, key); err != nil || len(open) > 0 {
 				return false, err
@@ -77,6 +84,8 @@ func prepareEcho(t *txn.Txn, entries []*outbox.Entry) (bool, error) {
 
 // isQuietLink reports whether op, which this agent has just emitted, writes a link register and has an echo that causes no work.
 // Such ops are common: each change includes a link op for the new shadow digest, unless the system keeps a position instead.
+//
+// The exception is a null link, which says that the record has left the scope.
 func isQuietLink(t *txn.Txn, op *crdt.Op) bool {
 	return op.Key.Field.IsPrivate() && (model.IsShadowDigestOp(op) || !model.IsNullLink(t.Config.Keyring, &crdt.Register{Op: *op}))
 }
@@ -92,6 +101,7 @@ func receiveEcho(t *txn.Txn, to *localfeed.Receiver, registers []crdt.Register) 
 	if _, last := t.Config.Keyring.Joins(name); last > 1 || t.Config.Pacts[name] == nil {
 		return 0, nil // if a site has joined later, each register must pass processForLaterMembers
 	}
+	// The echo may replace a register that waits for its encryption key, and only receiveRegister ends such a wait.
 	if waits, err := localfeed.CountKeyWaits(t.Tx, name); err != nil || waits.All > 0 {
 		return 0, err
 	}
@@ -101,6 +111,7 @@ func receiveEcho(t *txn.Txn, to *localfeed.Receiver, registers []crdt.Register) 
 	}
 	n, err := o.Echo(to, registers)
 	if n > 0 {
+		// Echo has bypassed the transaction's cache of registers.
 		txn.ForgetRegisters(t)
 	}
 	for i := 0; i < n && err == nil && shadow.MayHaveFollowers(t.Tx); i++ {

@@ -15,6 +15,10 @@ import (
 // (disclosure.go).
 //
 // Value keys come only for the records that are still shared, so only such a record waits for them.
+//
+// Keyring.Joins returns the pact versions in which this site and the newest member joined, which are at most 1 for a founder. A
+// view of a pact is the pact as seen from one record type, which is p.Record. A reserved field belongs to the protocol, like the
+// lifecycle register, which says whether a record is live or deleted.
 
 // processForLaterMembers does the work that a stored register causes if any site has joined the pact after its founding. A site
 // that joined earlier may have to disclose the register's value key. A site that joined later may have received value keys, or
@@ -36,6 +40,7 @@ func processForLaterMembers(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp
 			return err
 		}
 	}
+	// Only a record waits, and not an entry such as a comment. A link register is private to its author, and is never disclosed.
 	if key.Type != p.Record || key.Field.IsPrivate() {
 		return nil
 	}
@@ -45,6 +50,7 @@ func processForLaterMembers(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp
 // processDisclosed is called when value keys have arrived for key's record. It processes each register of the record whose
 // ordinary key is withheld, and that can be opened now.
 func processDisclosed(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
+	// Drop the transaction's cache of value keys, which lacks the new keys.
 	txn.ForgetValueKeys(t)
 	registers, err := localfeed.OfRecord(t.Tx, key)
 	if err != nil {
@@ -76,6 +82,7 @@ func updateDisclosureWait(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp b
 	if err != nil {
 		return err
 	}
+	// An ordinary value without a key cannot end a wait, and a readable value cannot start a wait.
 	if !r.Op.Key.Field.Reserved() && waits == t.LacksKey(r) {
 		return nil // r cannot change the result
 	}
@@ -86,6 +93,7 @@ func updateDisclosureWait(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp b
 	if !lacks {
 		return localfeed.DeleteKeyWait(t.Tx, key, localfeed.DisclosureKeyID)
 	}
+	// The kind says which work depends on the wait. If the pact has a natural key, the undisclosed values may be part of it.
 	w := localfeed.KeyWait{Register: key, KeyID: localfeed.DisclosureKeyID, Kind: localfeed.WaitOther, SinceMillis: t.Now}
 	switch {
 	case caughtUp:

@@ -10,6 +10,10 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 )
 
+// An engaged brake opens one hold for each change that it stops. This file handles the operator's decision about all those holds:
+// to release the changes, so that they sync, or to discard them. The command is repeated for one batch of holds at a time. e.After
+// is the position after the previous batch, and is nil for the first batch.
+
 // resolveBrakeBatch limits the holds that one event.ResolveBrakeCommand handles, to fit in a store
 // transaction.
 const resolveBrakeBatch = 64
@@ -39,7 +43,8 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	var held []model.Hold
 	collect := store.Collect(&held, resolveBrakeBatch)
 	err = waits.EachHold(t.Tx, e.System, e.After, func(h model.Hold) error {
-		// The holds for a restored table are quiet while the table is still being compared.
+		// BrakeRestored stops the records that have reverted to an older state, as after a restore from a backup. Its holds are
+		// quiet while a restored table is still being compared, and are not up for a decision yet.
 		undecided := h.Quiet && e.Kind == model.BrakeRestored
 		openedAfterReview := e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis
 		if h.Code != e.Kind.Code() || undecided || openedAfterReview {

@@ -26,6 +26,10 @@ import (
 // This file handles an operator's three answers to an item of the console's inbox. To acknowledge a hold is to stop its alert. To
 // skip a hold is to go without the held change. To release a hold is to retry the change. A few holds ask a question, and the
 // operator answers with a choice.
+//
+// An outgoing hold stops a local change from being sent, and any other hold stops a received change. Likewise, BrakeDeleteOut
+// stops local deletions, and BrakeDeleteIn stops received deletions. BrakeRestored stops records that have reverted to an older
+// state, as after a restore from a backup. Withdrawn text is text that its author has redacted or removed.
 
 const fieldBusyMessage = "the hub has not confirmed the current value of the field yet; try again shortly"
 
@@ -87,7 +91,7 @@ func choose(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) (r effect.Com
 	return r, err
 }
 
-// approve stores the operator's approval for the hold of an unlinked record, and closes the hold. It queues the work item it,
+// approve stores the operator's approval for the hold of an unlinked record, and closes the hold. It queues the given work item,
 // whose next attempt will find the approval.
 func approve(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand, it model.Item) error {
 	approval := model.Decision{Kind: model.Approved, Code: h.Code, Version: h.Version, AtMillis: t.Now, Choice: e.Choice, By: e.By}
@@ -102,10 +106,12 @@ func approve(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand, it model.Ite
 
 // resolveHold skips or acknowledges a hold, depending on e.Skip.
 func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
+	// If a sweep or a verification has counted the record as differing, the decision may change that result.
 	if err := scan.RecheckHeld(t, h); err != nil {
 		return err
 	}
 	if e.Skip {
+		// If the hold asks for the local copy of an erased record to be removed, skipping it keeps that copy.
 		if kept, err := erasure.Keep(t, h); err != nil || kept {
 			return err
 		}
@@ -147,6 +153,7 @@ func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 	if h.IsRefusal() {
 		record = h.Refusal.Parent
 	}
+	// Only two skips need another read: the skip of a local change, and the skip of a refused entry of another record.
 	if !e.Skip || !h.Outgoing && record == h.Record {
 		return nil
 	}
@@ -159,6 +166,7 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	if err != nil || !ok {
 		return err
 	}
+	// The hold only reports that the agent has dropped an op from the feed.
 	if h.IsDropReport() { // there is no change to retry
 		return waits.CloseHold(t, e.System, e.Record, e.Field)
 	}
@@ -170,6 +178,7 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	if links.IsAbsence(h.Field) {
 		return links.UpdateAbsenceHold(t, e.System, e.Record, e.Field)
 	}
+	// The hold asks what to do with the records that both systems had before the sync. Check whether that question still applies.
 	if h.Code == model.CodeExisting {
 		return links.RecheckExisting(t, e.System)
 	}
@@ -187,6 +196,7 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	if err := resetBackoffOfHold(t, &h); err != nil {
 		return err
 	}
+	// This brake has stopped a single field that kept changing back and forth.
 	if h.Code == model.BrakeSyncLoop.Code() {
 		return fields.ResetLoop(t, e.System, e.Record, e.Field, h.Key)
 	}
@@ -204,6 +214,7 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	}
 	// By releasing the hold, the operator declares that the key still names the same record.
 	if h.Code == model.CodeKeyReused {
+		// KeySpace changes when a system may have reused its keys, as after a table was truncated. "" accepts any key space.
 		sh.KeySpace = ""
 		t.MarkShadowDirty(e.System, sh)
 	}

@@ -31,6 +31,9 @@ import (
 // A shared record has one ordinary link in a system, but may also have followers there. A follower is a further local record that
 // receives only the shared record's status and some of its comments, like a second customer's ticket about the same bug. A
 // follower's shadow is stored under a placeholder ID.
+//
+// Other terms: An entry is a comment, worklog or attachment. A former link is a link that a local record had before this sync knew
+// the record. An unlinked mark is a note that a local record must not be shared, and is unrelated to the glossary's mark.
 
 // HandleLink links a local record to a shared record, or unlinks the two if e.Unlink is set. If e.Follow is set, the local record
 // becomes a follower.
@@ -128,6 +131,7 @@ func makeLink(t *txn.Txn, e event.LinkCommand, id crdt.RecordID) error {
 	if err != nil {
 		return err
 	}
+	// Neither record need wait any longer to be matched with the records that existed before the sync.
 	if err := links.SettleExisting(t, e.System, id); err != nil {
 		return err
 	}
@@ -135,9 +139,11 @@ func makeLink(t *txn.Txn, e event.LinkCommand, id crdt.RecordID) error {
 		return err
 	}
 	t.AddJournalLine(t.PactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: note})
+	// If the same two records were linked before, their entries get their links back, and are not copied again.
 	if err := shadow.ReattachEntries(t.Tx, e.System, sh); err != nil {
 		return err
 	}
+	// The operator's link overrides an earlier erasure or unlink, either of which keeps the local record from syncing.
 	if err := erasure.Release(t, e.System, e.Key); err != nil {
 		return err
 	}
@@ -170,6 +176,8 @@ func keepOwnTexts(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) error {
 		if v, ok := txn.ReadableValue(t, p, &r); !ok || v.IsNull() || !b.Receives(f) {
 			continue
 		}
+		// The shadow gets the local value, so that it is no edit. A text also gets the pact's current version, so that it needs no
+		// write. Any other field gets no version, and is therefore overwritten. Unshared notes why the local value was never sent.
 		kept := shadow.Field{Observed: shadow.ValuesOf(observed), Unshared: shadow.UnsharedDefault}
 		if field.Type == pact.TypeText || field.Type == pact.TypeRichText {
 			kept.Unshared = shadow.UnsharedInitial
@@ -188,6 +196,7 @@ func applyUnlink(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) (r effect.C
 	if sh == nil || e.Key != "" && sh.Key != e.Key {
 		return effect.Refuse(effect.RefusedNotLinked, "the two records are not linked"), nil
 	}
+	// If the record came from this system, no further copy of it is created. Existing copies stay.
 	if err := record.MarkUnshared(t, e.System, e.Record); err != nil {
 		return r, err
 	}
@@ -265,10 +274,13 @@ func adoptPair(t *txn.Txn, e event.PairCommand) error {
 		}
 	}
 	f := shadow.Former{Record: e.Record, State: shadow.FormerSynced, CutoffMillis: e.SinceMillis, EndedMillis: cmp.Or(e.SinceMillis, t.Now)}
+	// Entries that an agent has copied can be recognized. Entries that another tool has copied cannot, and need a cutoff.
 	if !e.ByAgent && e.Follow == "" {
 		f.CutoffMillis = f.EndedMillis
 	}
 	for _, side := range sides {
+		// The record in e.System counts as the copy, which syncs even if it does not match the binding. The other record comes
+		// first in sides, so it is stored without these fields, and counts as the original.
 		if side.system == e.System {
 			f.Copy, f.Exempt, f.Follows = true, true, e.Follow
 		} else if paired, err := t.Config.Systems[side.system].Lineage.ByKey(side.key).Load(t.Tx); err != nil {
@@ -279,6 +291,7 @@ func adoptPair(t *txn.Txn, e event.PairCommand) error {
 		if err := t.Config.Systems[side.system].Lineage.Put(t.Tx, side.key, f); err != nil {
 			return err
 		}
+		// Index the local record under the shared record's ID, so that the agent finds it instead of creating a copy.
 		if err := shadow.PutUnlinked(t.Tx, side.system, e.Record, shadow.Unlinked{Key: side.key}); err != nil {
 			return err
 		}
@@ -318,8 +331,8 @@ func HandleExclude(t *txn.Txn, e event.ExcludeCommand) error {
 	if err != nil {
 		return err
 	}
-	// The mark goes into the link register of e.Record. If there is no such record, or its register is in use, a placeholder
-	// record takes the mark.
+	// The unlinked mark goes into the link register of e.Record. If there is no such record, or a link or an open write uses its
+	// register, a placeholder record takes the unlinked mark.
 	if e.Record.IsZero() || sh != nil || in != nil {
 		e.Record = links.UnlinkMarkerID(t, e.System, e.Key)
 	}
@@ -341,6 +354,8 @@ func HandleSyncRequested(t *txn.Txn, e event.SyncRequested) error {
 			return err
 		}
 	}
+	// Store both that a person has asked for this particular record, and that the record is selected, as a backfill would select
+	// it.
 	if err := record.ShareByName(t, e.System, e.Key); err != nil {
 		return err
 	}

@@ -14,6 +14,9 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// If one real thing, such as a customer, was shared twice, an operator can merge the two shared records. The source is merged into
+// the target. An open write (an intent) for either record delays the command.
+
 // HandleMerge merges two shared records, or undoes their merge. The record with the greater ID is merged into the record with the
 // lesser ID, whatever their order in the command.
 func HandleMerge(t *txn.Txn, e event.MergeCommand) (r effect.CommandResult, err error) {

@@ -8,6 +8,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 )
 
+// While a system is paused, none of its records is read or written. A pause may have a notice, which is a text for the partners.
+// Its reason and its operator (By) are not published. An UntilMillis of 0 means that the pause has no end time.
+
 // HandlePause pauses a system, or changes its pause. If the pause has a notice, or had a notice before, the change is announced
 // to the other sites.
 func HandlePause(t *txn.Txn, e event.PauseCommand) error {

@@ -18,6 +18,9 @@ import (
 // This file lets an operator resolve a conflict, in which two edits of one field were concurrent and one edit lost. The operator
 // either restores the value that lost, or keeps the current value. Either way, a new op usually closes the conflict at every
 // site.
+//
+// Here, to restore means to bring back a value, and has nothing to do with a backup. A conflict is Restoring while an op that
+// restores its loser is in the outbox. It is Hidden if it is open at the hub, but is not shown at this site.
 
 // HandleRestore emits the losing value of a conflict as a new edit. With e.Keep, it keeps the current value instead. e.Op may
 // also name a local value that the agent has overwritten without having shared it.
@@ -46,6 +49,8 @@ func HandleRestore(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, er
 	switch {
 	case err != nil:
 		return effect.CommandResult{}, err
+	// e.Current is the winner that the operator was shown. If the winner has changed since, the operator must look again. The
+	// agent's own pending restore is no such change.
 	case !e.Current.IsZero() && e.Current != shown.ID() && !c.Restoring:
 		return effect.Refuse(effect.RefusedChanged, "the field has been edited since its values were shown"), nil
 	case e.Keep:
@@ -67,6 +72,7 @@ func HandleRestore(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, er
 	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
 		return effect.RefuseForNow(effect.RefusedBusy, unsyncedMessage), nil
 	}
+	// The new stamp must exceed both stamps (Above), so that the op wins.
 	op, ok, err := record.EmitOp(t, systems[0], &plan.Op{
 		Key: key, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
 		Base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),

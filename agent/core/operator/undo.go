@@ -16,6 +16,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// This file undoes one edit by emitting a new op. A counter is the sum of its shares, one register for each incarnation of each
+// agent, and a delta is one change of a share. The CounterLedger below is unrelated to the ledger of a pact.
+
 // HandleUndo sets a field back to an earlier value, provided that the edit e.Op is still the field's current version. For a
 // counter, it reverses the delta of e.Op instead, whatever has happened since: to undo +5, it subtracts 5 from this agent's
 // share.
@@ -33,6 +36,7 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 		}
 		key.Field = crdt.ShareField(counter, t.Author())
 	}
+	// r is the newest version in the local feed or the outbox. The result own is true if the outbox has an op for the register.
 	r, own, err := txn.Desired(t.Tx, key)
 	base := crdt.Base{Pred: e.Op, Origin: r.Origin}
 	switch {
@@ -52,6 +56,7 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 		base, e.Value = on.Base(), value.Int(sum)
 	case r.Op.ID() != e.Op:
 		return effect.Refuse(effect.RefusedFieldChanged, "the field has changed since that edit"), nil
+	// The undo's base needs the origin of the current version, which is known only once the feed has delivered that version.
 	case own || r.Origin.IsZero():
 		return effect.RefuseForNow(effect.RefusedBusy, fieldBusyMessage), nil
 	}
@@ -105,6 +110,7 @@ func LoadCounterLedger(tx store.Tx, cfg *model.Config, share crdt.Key) (*Counter
 	registers, err := localfeed.OfRecord(tx, share)
 	for i := range registers {
 		op := &registers[i].Op
+		// A share's current op is the last delta of its incarnation. If the journal lacks that op, it may also lack an undo.
 		if of, author, ok := op.Key.Field.ShareOf(); ok && of == counter && l.isOwn(author) && !l.emitted[op.ID()] {
 			l.gap = max(l.gap, author.Incarnation)
 		}

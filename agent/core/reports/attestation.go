@@ -12,7 +12,10 @@ import (
 )
 
 // This file defines the content and the encoding of an attestation. An agent divides the records of a pact into buckets, and
-// attests a short summary of each bucket. Partners compare the buckets with their own, to detect a hub that withholds ops.
+// attests a short form of each bucket. Partners compare the buckets with their own, to detect a hub that withholds ops.
+//
+// A record always falls into the same bucket. Stamps only grow, so the sum of a bucket's stamps shows which of two agents lacks an
+// op.
 
 // attestation is an agent's statement of what it has received in one pact. See docs/develop/formats.md.
 type attestation struct {
@@ -73,6 +76,8 @@ func (h *attestation) digest() []byte {
 
 // fingerprint changes whenever a new attestation is needed. Receiving an attestation never changes the fingerprint, so two agents
 // do not answer each other's attestations forever.
+//
+// It is unrelated to the fingerprint of an agent's keys.
 func (h *attestation) fingerprint() []byte {
 	return binary.BigEndian.AppendUint32(h.digest(), h.excused)
 }

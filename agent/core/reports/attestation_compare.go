@@ -62,7 +62,9 @@ func (v *view) compare(theirs *attestation, f findings) findings {
 		case *own == *other:
 			f.lacking &^= bit
 			f.differing &^= bit
+		// One side has dropped an op of the bucket, or the hub has refused a part of its reseed. A difference then proves nothing.
 		case (v.excused|theirs.excused)&bit != 0:
+		// An attestation follows the ops that it covers in the feed, so this agent should have received all of those ops.
 		case own.stamps.Compare(other.stamps) < 0:
 			f.lacking |= bit
 		case v.delivered[i] <= uint64(theirs.position.Offset):

@@ -28,6 +28,10 @@ import (
 // that work once the feed has been read to its end.
 //
 // An attestation divides the pact's records into buckets, and has a hash of each bucket.
+//
+// Terms: A batch here is one delivery of the feed. A feed is complete if it has been read to its head. A finding is a disagreement
+// with a partner's attestation. A lost op is an op that the hub has acknowledged, but that the feed does not reflect. The state is
+// Unchecked while a comparison is due.
 
 // state is the stored state of the attestations of one pact.
 type state = agentv1.AttestationState
@@ -56,6 +60,7 @@ func schedule(t *txn.Txn, st *state) {
 // attestation, because the epoch, the pact's version or its members may have changed.
 func NoteHandshake(t *txn.Txn, e *event.Handshake, before *localfeed.Feed) error {
 	return updateState(t, e.Pact, func(st *state) {
+		// Within one epoch, the hub's head must not move back. In a new epoch, the earlier heads mean nothing.
 		if e.Epoch == before.Epoch {
 			checkEnd(t, e.Pact, st, e.Head, before.MaxHead)
 		} else {
@@ -85,6 +90,7 @@ func NoteBatch(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {
 	for i := range e.Entries {
 		op := &e.Entries[i].Op
 		if index, ok := localfeed.BucketOf(op.Key); ok {
+			// Note how far a partner must have read to have all of this agent's ops of the bucket.
 			st.Delivered[index] = max(uint64(e.Cursor.Offset), uint64(f.Offset))
 			schedule(t, st)
 		} else if op.Key.IsAttestation() && !t.IsOwnAuthor(op.Author) {
@@ -187,6 +193,7 @@ func loadView(tx store.Tx, cfg *model.Config, p *pact.Pact, f *localfeed.Feed, s
 	}
 	v := &view{hashOf: func(version uint32) [32]byte { return cfg.Keyring.VersionHash(p.Name, version) }}
 	v.attestation = attestation{position: f.Cursor(), version: p.Version, versionHash: v.hashOf(p.Version), excused: st.Dropped}
+	// The hub lacks some of this agent's registers, so any bucket may differ from a partner's although the hub is honest.
 	if f.Reseed.Refused > 0 {
 		v.excused = allBuckets
 	}
@@ -202,6 +209,7 @@ func isPartner(cfg *model.Config, p *pact.Pact, site crdt.Site, agent crdt.Agent
 	return (site != cfg.Site || agent != cfg.Agent) && p.IsMember(site) && !cfg.Keyring.IsFormerAgent(p.Name, site, agent)
 }
 
+// attestationKey returns the register of an agent's attestation. It is in the pseudo-record that also has the leases.
 func attestationKey(p *pact.Pact, site crdt.Site, agent crdt.AgentName) crdt.Key {
 	return plan.RegisterKey(p, crdt.LeaseRecord(), crdt.AttestationField(site, agent))
 }
@@ -218,8 +226,8 @@ func partnerAttestations(tx store.Tx, cfg *model.Config, p *pact.Pact) (all []*c
 	return all, err
 }
 
-// compareAll compares each partner's newest attestation with own, the agent's own state. It also adds each partner's epoch to the
-// epochs that own has seen.
+// compareAll compares each partner's newest attestation with the agent's own state, the view own. It also adds each partner's
+// epoch to the epochs that this view has seen.
 func compareAll(t *txn.Txn, p *pact.Pact, own *view) error {
 	all, err := partnerAttestations(t.Tx, t.Config, p)
 	if err != nil {
@@ -233,8 +241,8 @@ func compareAll(t *txn.Txn, p *pact.Pact, own *view) error {
 	return nil
 }
 
-// comparePartner compares the partner's attestation in op with own, and stores the findings. It emits a notice when the alarm
-// about the partner begins, changes or ends.
+// comparePartner compares the partner's attestation in op with the agent's own view, and stores the findings. It emits a notice
+// when the alarm about the partner begins, changes or ends.
 func comparePartner(t *txn.Txn, own *view, op *crdt.Op) error {
 	v, err := t.Config.Keyring.Open(op)
 	if errors.Is(err, crdt.ErrNewer) {
@@ -272,9 +280,9 @@ func comparePartner(t *txn.Txn, own *view, op *crdt.Op) error {
 	return row.Put(t.Tx, next)
 }
 
-// emit emits own as the agent's attestation, with the given summary. If summary is nil, emit repeats the previous summary, and
-// emits nothing if the last attestation had the same content. While the previous attestation is in the outbox, nothing is
-// emitted, and the new attestation stays due. The caller stores st.
+// emit emits the agent's own view as its attestation, with the given summary. If summary is nil, emit repeats the previous
+// summary, and emits nothing if the last attestation had the same content. While the previous attestation is in the outbox,
+// nothing is emitted, and the new attestation stays due. The caller stores st.
 func emit(t *txn.Txn, p *pact.Pact, f *localfeed.Feed, own *view, st *state, summary *Summary) error {
 	systems, fingerprint := t.SystemsOf(p.Name), own.fingerprint()
 	if len(systems) == 0 || summary == nil && bytes.Equal(fingerprint, st.Sent) {

@@ -16,6 +16,10 @@ import (
 // This file has the two checks of the hub that an agent makes without a partner. The feed must reach every offset that the hub
 // has reported or acknowledged (checkEnd). And the feed must deliver each acknowledged op, or a version that replaces the op
 // (CheckCovered).
+//
+// An op that fails the second check is lost. In the stored state st, ShortSinceMillis is the time since which the feed has ended
+// too early, and Truncated is true once that has raised an alarm. A bucket is a fixed share of the pact's records, for which
+// attestations have one hash.
 
 // MaxFeedLag is how long a hub may keep reporting a head that precedes an offset which the hub has reported or acknowledged
 // earlier. An honest node of a hub does so briefly while it lags behind the leader.
@@ -86,6 +90,7 @@ func CheckCovered(t *txn.Txn, op *crdt.Op, received *crdt.Register) error {
 	if !ok || !txn.IsOlderThan(received, op.Stamp, op.Author) {
 		return nil
 	}
+	// The register of an erased record is missing on purpose.
 	if void, err := txn.IsVoid(t, op.Key); err != nil || void {
 		return err
 	}

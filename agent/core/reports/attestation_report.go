@@ -130,6 +130,7 @@ func List(tx store.Tx, cfg *model.Config, p *pact.Pact, nowMillis int64) ([]Repo
 	var all []Report
 	for _, op := range ops {
 		r := Report{Site: op.Author.Site, Agent: op.Author.Agent}
+		// An attestation that is dated too far ahead is ignored, because it would look fresh for too long.
 		if h, s := openAttestation(cfg.Keyring, op); h != nil && op.Stamp.Millis() <= nowMillis+maxClockLead.Milliseconds() {
 			r.AtMillis, r.Position, r.Current = min(op.Stamp.Millis(), nowMillis), h.position, bytes.Equal(own.digest(), h.digest())
 			r.Summary = s.notAfter(r.AtMillis)

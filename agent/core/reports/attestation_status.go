@@ -14,6 +14,9 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file reports, for status queries, what the agent's checks of the hub have found: the alarms, and when each partner's
+// attestation last matched the agent's own state.
+
 // These are the codes of alarms. An alarm that rests on a partner's attestation may be the fault of that partner, and not of the hub.
 const (
 	CodeWithheld       = "feed.withheld"        // a partner has received ops that this agent has not
@@ -91,7 +94,7 @@ func AttestationStatusOf(tx store.Tx, cfg *model.Config, p *pact.Pact) (Attestat
 	return out, err
 }
 
-// readView loads the feed and the attestation state of a pact, and returns the result of loadView together with that state.
+// readView returns the agent's own state of a pact in the form of an attestation, and the stored state of the pact's attestations.
 func readView(tx store.Tx, cfg *model.Config, p *pact.Pact) (*view, *state, error) {
 	f, err := localfeed.GetFeed(tx, p.Name)
 	if err != nil {

@@ -17,6 +17,10 @@ import (
 // This file finds the changes of this agent that a partner has not applied, so that the users who made them can be told. There
 // are two sources. The partner's summary lists the changes that it has received and not applied; OwnChanges checks those
 // untrusted claims. NotReceived finds the changes that the partner has not even read.
+//
+// A change here is one edit of a field or an entry (such as a comment), or the create or delete of a record. The argument whole is
+// a pact with all its record types, and a view of it is the pact as seen from one type, p.Record. A reserved field belongs to the
+// protocol, like the lifecycle register, which says whether a record is live or deleted.
 
 // These limit the work of NotReceived.
 const (
@@ -139,6 +143,7 @@ func NotReceived(t *txn.Txn, p *pact.Pact, r *Report) (all []OwnChange, more boo
 		}
 		return err
 	})
+	// Changes may be missing if the scan reached neither an edit that the partner has, nor the start of the journal.
 	return combine(all), len(all) > 0 && !reached && !complete, err
 }
 
@@ -173,6 +178,7 @@ func combine(all []OwnChange) []OwnChange {
 		record, entry crdt.RecordID
 		field         crdt.Field
 	}
+	// A create or delete has the field "", so it sorts before the other changes of its record.
 	slices.SortStableFunc(all, func(a, b OwnChange) int { return cmp.Compare(a.Field, b.Field) })
 	seen := map[subject]bool{}
 	return slices.DeleteFunc(all, func(c OwnChange) bool {

@@ -12,6 +12,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file finds out which tickets in other systems belong to a local ticket, and whether changes still reach them. Each system
+// writes three registers of the shared record: its number for the ticket, its link, and an absence register. The absence register
+// reports that the system no longer returns the ticket (an absence), or that the ticket takes no further changes (an ending).
+
 // maxCounterparts bounds the counterparts at one site, and so the calls that a partner can cause for a record.
 const maxCounterparts = 8
 
@@ -83,12 +87,15 @@ func describeCounterpart(t *txn.Txn, key crdt.Key, c *Counterpart) error {
 	ending, ended := model.ParseEnding(t.Open(&report.Op))
 	a, absent := model.ParseAbsence(t.Open(&report.Op))
 	switch {
+	// A null link says that the ticket has left the system's scope.
 	case model.IsNullLink(txn.Keys(t), link):
 		c.End, report = wording.Unshared, link
 	case ended && ending.Closed:
 		c.End = wording.Closed
 	case ended:
 		c.End = wording.Unlinked
+	// The counterpart has not ended if it is present, if the account merely may not read it, or if another shared record (the
+	// survivor) now receives its entries.
 	case !absent, a.Denied, !a.Survivor.IsZero():
 		return nil
 	case a.Moved, a.Merged:

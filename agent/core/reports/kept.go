@@ -29,6 +29,8 @@ func ReceiveKept(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 	var version crdt.OpID
 	for i := range p.Fields {
 		f := p.Fields[i].Name
+		// A field counts if this site wrote the redacting version, if the pact makes other systems carry out a redaction of that
+		// field in full, and if the pact allows the report's op.
 		if v := stages.ReportedKept(report, f); v.Author.Site == t.Config.Site && stages.IsWithdrawable(p, f) && p.CheckFeedOp(&r.Op) == "" {
 			names, version = append(names, string(f)), v
 		}

@@ -80,7 +80,7 @@ func NumbersOf(tx store.Tx, keys *keyring.Keyring, key crdt.Key) ([]Number, erro
 	return all, nil
 }
 
-// IndexNumber indexes a record by the number in r, if r is the number register of another agent.
+// IndexNumber adds a record to the index that ByNumber searches, if r is the number register of another agent.
 func IndexNumber(t *txn.Txn, r *crdt.Register) error {
 	if t.IsOwnAuthor(r.Op.Author) {
 		return nil // the shadow has the number
@@ -103,6 +103,7 @@ func ByNumber(tx store.Tx, keys *keyring.Keyring, pactName crdt.Pact, number str
 	if err != nil {
 		return nil, err
 	}
+	// Entries of the index are never removed, so check that each record still has the number.
 	return store.Select(indexed, func(key crdt.Key) (bool, error) {
 		current, err := NumbersOf(tx, keys, key)
 		return slices.ContainsFunc(current, func(n Number) bool { return shadow.NormalizeNumber(n.Number) == number }), err

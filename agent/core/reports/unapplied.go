@@ -24,6 +24,10 @@ import (
 
 // This file finds the changes that a system has received and not applied, such as a partner's priority that the system refuses.
 // The agent lists them in the summary of its attestation, so that the sender can tell its users. The search starts in Unapplied.
+//
+// Terms: A change here is one edit of a field or an entry (such as a comment), or the create or delete of a record. The lifecycle
+// register says whether a record is live or deleted. An outgoing hold stops a local edit, and any other hold stops a received
+// change. A link is detached if its local record was deleted.
 
 // These limit the rows that Unapplied reads for one system.
 const (
@@ -66,6 +70,7 @@ func Unapplied(t *txn.Txn, system string) (all []Change, more bool, err error) {
 		if seen[id] {
 			continue
 		}
+		// All held records are examined, but queued records only until the summary is full.
 		if i >= len(held) && len(all) > MaxChanges {
 			return all, true, nil
 		}
@@ -169,14 +174,18 @@ func queuedRecords(t *txn.Txn, system string) (ids []crdt.RecordID, more bool, e
 func reasonOf(h *model.Hold) Reason {
 	_, braked := h.Brake()
 	switch {
+	// The write has failed, and the hold stays quiet for a while, because a retry may succeed.
 	case h.Quiet && h.Refusal.AlertMillis != 0:
 		return ReasonWritesFailing
+	// A brake's quiet hold, or the size limit that the user has chosen for files, keeps the change out without asking anybody.
 	case h.Quiet && !h.Outgoing && (braked || h.Code == model.CodeFileSize):
 		return ReasonDeclined
+	// The hold is expected to end by itself.
 	case h.IsWait() && !h.Outgoing:
 		return ReasonQueued
 	case h.Quiet && !h.IsUnapplied():
 		return 0
+	// The system or the binding does not accept a field's value, an entry, the create, or a part of a set or counter.
 	case h.IsUnapplied(), h.IsUnappliedEntry(), h.IsRefusedCreate(), h.IsRefusal() && h.Field.IsPart():
 		return ReasonRefused
 	}
@@ -226,8 +235,8 @@ func RefusedOwn(t *txn.Txn, system string, only crdt.RecordID) (refused []Change
 	return refused, nil
 }
 
-// unappliedOf returns the changes of one record that a system has not applied. If own is true, it returns the changes that this
-// agent has emitted. Otherwise it returns the changes of other agents.
+// unappliedOf returns the changes of one record that a system has not applied. If the argument own is true, it returns the changes
+// that this agent has emitted. Otherwise it returns the changes of other agents.
 func unappliedOf(t *txn.Txn, system string, id crdt.RecordID, own bool) (changes []Change, err error) {
 	keys, err := outdatedRegisters(t, system, id)
 	if err != nil {
@@ -276,6 +285,7 @@ func setHoldReason(t *txn.Txn, system string, key crdt.Key, id crdt.RecordID, c 
 		}
 		decision, err := waits.DecisionOn(t.Tx, &h)
 		resolved := decision.Resolves(&h)
+		// If an operator has acknowledged or skipped the hold, the change no longer waits for anybody.
 		if c.Reason, c.SinceMillis = reasonOf(&h), h.SinceMillis; resolved && c.Reason != 0 {
 			c.Reason = ReasonDeclined
 		}
@@ -302,6 +312,7 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 		return nil, nil
 	case !linked, deleted && !sh.State().IsDetached():
 		return []crdt.Key{lifeKey}, nil
+	// The link is detached, so the delete counts as applied, unless a hold says that the local copy was kept.
 	case deleted:
 		h, _, err := waits.LoadHold(t, system, id, "")
 		if err != nil || !h.KeepsDeletedRecord() {
@@ -311,6 +322,7 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 	case sh.State() != shadow.Synced:
 		return nil, nil // the record has stopped syncing, for a reason that is this site's own business
 	}
+	// If the system has reported that the ticket takes no further changes (an ending), no change is expected to arrive.
 	report, err := t.DesiredRegister(lifeKey.Sibling(crdt.AbsenceField(t.Config.Site, system)))
 	if _, ended := model.ParseEnding(t.Open(&report.Op)); err != nil || ended {
 		return nil, err

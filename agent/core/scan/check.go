@@ -20,6 +20,19 @@ import (
 // The comparison of one record gives a verdict, and the stored form of a verdict is a finding. A record is unsettled while it has
 // yet to be compared again, and settled once it is counted under an outcome such as Equal or Differing. A sweep that cannot
 // compare all records is Uncounted: it still syncs records, but stores no result.
+//
+// These are a check's phases in ascending order. It may skip some. When it is not running, it is in Idle, the lowest phase.
+//
+//	Clearing     removes the findings of the previous check
+//	NotingHolds  notes the records that have a hold (only the sweep)
+//	Listing      visits the records that the system lists
+//	Unlisted     visits the linked records that the listing lacked
+//	Uncreated    visits the pact's records that have no link
+//	Reopening    makes records unsettled again (only when a finished check is reopened)
+//	Settling     compares the unsettled records again, in rounds
+//
+// To select a record (want) is to note it for a read. A preset is the part of a scan that depends on its kind. A verification may
+// be limited to Sample records, or to the changes since SinceMillis. A revision is the system's version tag of a record.
 
 // check is the preset of the sweep and of verifications. It compares records with the pact.
 type check struct{ *run }
@@ -49,6 +62,7 @@ func (c check) isReady() (bool, error) {
 // visitPage does the next part of the current phase.
 func (c check) visitPage() error {
 	switch p := c.CurrentPhase(); {
+	// The later phases mainly serve the result, so a check without a result skips them. LastPage ends the current phase.
 	case c.Uncounted && p > Unlisted:
 		c.LastPage = true
 		return nil
@@ -57,6 +71,8 @@ func (c check) visitPage() error {
 	case p == Listing && c.hasSweepListingTimedOut():
 		return c.handleListingFailure(&model.Fault{Class: connectors.ClassUnavailable, Message: "the listing did not finish"})
 	case p == Listing:
+		// A verification of all records asks for whole records, which saves their reads. A check with SinceMillis asks for update
+		// times, so that it can skip old records.
 		c.requestPage(!c.isSweep() && c.SinceMillis == 0, c.SinceMillis != 0)
 		return nil
 	case p == Unlisted:
@@ -153,6 +169,8 @@ func (c check) visitListed(item connectors.Item, clockAhead time.Duration) error
 		return err
 	case c.isSweep() && sh != nil:
 		return c.visitByRevision(item, sh)
+	// The sweep reads through the work queue, which syncs the record. A verification needs a read of its own if the listing lacks
+	// the record's content, has content under another key, or reports a deletion, or if the step has used up its write budget.
 	case c.isSweep(), item.Record == nil, item.Record.Key != item.Key, item.Deleted != nil, c.t.BudgetExhausted():
 		return c.want(item.Key)
 	}
@@ -171,6 +189,7 @@ func (c check) selectListed(item connectors.Item, sh *shadow.Record) (bool, erro
 		if old || c.LinkedOnly {
 			return false, nil
 		}
+		// An unlinked record that has a finding was visited already.
 		if _, seen, err := c.findings().Get(c.t.Tx, verified.Subject{Key: item.Key}); err != nil || seen {
 			return false, err
 		}
@@ -203,6 +222,7 @@ func (c check) visitByRevision(item connectors.Item, sh *shadow.Record) error {
 // compareUnread judges a linked record by its shadow, or selects it for a read if that is not enough.
 func (c check) compareUnread(sh *shadow.Record) error {
 	s := verified.Subject{Key: sh.Key}
+	// A record with a finding either has an outcome already, or awaits a read that will settle it.
 	if _, expected, err := c.findings().Get(c.t.Tx, s); err != nil || expected || c.Uncounted {
 		return err
 	}
@@ -240,6 +260,7 @@ func (c check) selectLinked(sh *shadow.Record) error {
 // sampleShared calls visitSharedRecord. If that call has compared the record or selected it for a read, the record counts toward
 // the size of the sample.
 func (c check) sampleShared(id crdt.RecordID) error {
+	// Each selected record is either counted under an outcome, unsettled, or waiting for its read.
 	selected := func() uint64 { return c.Checked().Checked() + c.Unsettled + c.Pending }
 	before := selected()
 	err := c.visitSharedRecord(id)
@@ -279,6 +300,7 @@ func (c check) compareUncreated(id crdt.RecordID) error {
 	if !c.isSweep() {
 		return c.judge(s, &v, nil, 0)
 	}
+	// Unwritten means that nothing explains why the record is missing. In the phase Settling, the create has had its chance.
 	if !v.Ignored && v.Differences[0].Reason == verified.Unwritten && c.CurrentPhase() != Settling {
 		if err := waits.EnqueueRecord(c.t, c.system, id); err != nil {
 			return err

@@ -14,6 +14,11 @@ import (
 // This file keeps the result of a check (a sweep or a verification) up to date. A check stores a finding for each record that is
 // not in sync. Such a finding is open, and its record is compared again each time it is synced. For example, once a refused
 // priority has been written after all, the warning about that ticket ends without another check.
+//
+// A finding has the record's outcome. The outcomes are ordered: Unsettled (zero, no outcome yet), Equal, Intended (differs because
+// of a setting or an operator's decision), UnderWay, Unreadable and Differing. So a finding is open from UnderWay on. A system has
+// one slot for its sweep and one for its verification, and each slot has its own findings. To judge a record is to compare it with
+// the pact, which gives a Verdict.
 
 var checkSlots = [...]model.ScanSlot{model.SweepSlot, model.VerifySlot}
 
@@ -138,7 +143,9 @@ func revise(t *txn.Txn, system string, slot model.ScanSlot, s verified.Subject, 
 		return err
 	}
 	c := check{loaded}
-	// Until a check has finished the phase Clearing, the findings in its slot belong to the previous check.
+	// A check begins with the phase Clearing, which deletes the findings of the previous check. Until then, the findings in the
+	// slot are not this check's. A canceled or failed check is in the lower phase Idle, and is not revised either. An Uncounted
+	// check has no result to correct.
 	leftOver := c.State != model.ScanDone && c.CurrentPhase() <= Clearing
 	if c.Uncounted || leftOver {
 		return nil
@@ -151,6 +158,7 @@ func revise(t *txn.Txn, system string, slot model.ScanSlot, s verified.Subject, 
 	// finding.
 	v.Differences = slices.DeleteFunc(v.Differences, func(d verified.Difference) bool { return d.Reason == verified.Sending })
 	outcome := verified.OutcomeOf(v.Differences)
+	// Move the record from its old outcome to the new outcome. An Ignored record is not meant to be shared, and no longer counts.
 	if c.count(found.Outcome, -1); !v.Ignored {
 		c.count(outcome, 1)
 	}

@@ -17,6 +17,13 @@ import (
 // outcome.
 //
 // This file stores the findings and runs the rounds, which start in beginRound and visitUnsettled.
+//
+// The outcomes are ordered: Unsettled (zero, no outcome yet), Equal, Intended (differs because of a setting or an operator's
+// decision), UnderWay, Unreadable and Differing. A record without a finding therefore reads as Unsettled too.
+//
+// Terms: A verdict is the result of one comparison, and is Ignored if the record is not meant to be shared. An Uncounted sweep
+// syncs records, but stores no result. A repair reopens a finished verification to correct its differences. The last round is the
+// first that starts at or after SettleUntilMillis. To want a record is to select it for a read.
 
 const (
 	// maxDifferences limits the differences that are stored for one record.
@@ -72,6 +79,7 @@ func (c check) settle(s verified.Subject, v *Verdict) error {
 	}
 	if exists {
 		c.Unsettled -= min(c.Unsettled, 1)
+		// Records are still settling, so wait longer for the remaining records.
 		if c.CurrentPhase() == Settling && (c.isSweep() || c.Repaired) {
 			c.SettleUntilMillis = c.t.Now + c.patience().Milliseconds()
 		}
@@ -92,6 +100,7 @@ func (c check) settle(s verified.Subject, v *Verdict) error {
 	}
 	// The record's finding is gone, and the walk may have yet to reach the record. Mark it as listed, so that it is not counted
 	// twice.
+	// The phases before Uncreated are those that walk over the local records.
 	if exists && s.Key != "" && c.CurrentPhase() < Uncreated {
 		return c.item(stageListed, s.Key).Put(c.t.Tx, nil)
 	}
@@ -114,6 +123,7 @@ func (c check) beginRound() {
 	if c.CurrentPhase() != Settling {
 		c.SettleUntilMillis = 0
 		if !c.isSweep() && !c.Repaired {
+			// In a verification, FollowUpMillis is the time from which a poll allows the early round; see startRound.
 			c.FollowUpMillis = c.t.Now + earlyRoundDelay.Milliseconds()
 		}
 	}
@@ -159,6 +169,8 @@ func (c check) visitFindings(visit func(verified.Subject, verified.Finding) erro
 // revisit handles one unsettled record in a round. While the agent is still working on the record, the record stays unsettled
 // until the last round. Otherwise a verification usually reads the record again, and the sweep continues in revisitUnread.
 func (c check) revisit(s verified.Subject, found *verified.Finding) error {
+	// progress is Waiting while the agent works on the record, Paused or Stalled if that work cannot proceed, and "" if there is
+	// no work.
 	progress, err := Progress(c.t, c.system, s, found.Record)
 	if err != nil {
 		return err
@@ -168,8 +180,10 @@ func (c check) revisit(s verified.Subject, found *verified.Finding) error {
 	switch {
 	case !c.LastRound && worthWaiting:
 		return nil
+	// The finding is about a shared record that had no local record.
 	case s.Key == "":
 		return c.revisitUncreated(s)
+	// This is the last round, and the change is still under way, as the finding says already.
 	case !c.isSweep() && progress == verified.Waiting && verified.OutcomeOf(found.Differences) == verified.UnderWay:
 		return c.settle(s, &Verdict{Record: found.Record, Number: found.Number, Differences: found.Differences})
 	case !c.isSweep():
@@ -194,12 +208,14 @@ func (c check) revisitUnread(s verified.Subject, found *verified.Finding, progre
 	// The system did not return the record, and the work queue will try the read again within minutes.
 	case state.Missing && !c.LastRound:
 		return nil
+	// The record has stopped syncing meanwhile, so its shadow is enough for a verdict.
 	case sh != nil && sh.State() != shadow.Synced:
 		if *last, _, err = VerifyUnread(c.t, c.system, sh); err != nil {
 			return err
 		}
 	case found.Reads < maxReads && !c.LastRound && progress == "":
 		return c.want(s.Key)
+	// A paused system is not read, so the sweep cannot compare all records.
 	case progress == verified.Paused:
 		c.Uncounted = true
 	case verified.OutcomeOf(found.Differences) != verified.Unreadable:
@@ -247,6 +263,7 @@ func (c check) reopen() error {
 		c.count(found.Outcome, -1)
 		c.Unsettled++
 		c.t.SpendRow()
+		// The new finding has the zero outcome, Unsettled.
 		return c.findings().Put(c.t.Tx, s, verified.Finding{Record: found.Record, Number: found.Number})
 	})
 }
@@ -264,6 +281,9 @@ func (c check) startRound() (started bool, err error) {
 	switch {
 	case err != nil:
 		return false, err
+	// An ordinary round starts if the system is polled rarely, if the awaited poll has happened, or if that poll is overdue. idle
+	// is the longest time between polls, ListedMillis is the time of the last poll, and a poll from PollAfterMillis on lists all
+	// edits that the check has seen.
 	case idle > maxIdlePoll, st.ListedMillis >= c.PollAfterMillis, c.t.Now > c.PollAfterMillis+(idle+idle/2+margin).Milliseconds():
 		if limit := c.t.Now + c.patience().Milliseconds(); c.SettleUntilMillis == 0 || c.SettleUntilMillis > limit {
 			c.SettleUntilMillis = limit

@@ -19,7 +19,28 @@ import (
 // webhooks have missed. This file schedules the sweep, starting in advanceSweep, and passes it the reads of the work queue.
 //
 // A sweep that ends with records that are not in sync gets follow-ups: it is reopened later, and compares only those records
-// again. A record is unsettled while the sweep still expects to compare it.
+// again.
+//
+// Terms: A finding is the sweep's stored row about one record. A record is unsettled while the sweep still expects to compare it;
+// its finding then has the outcome Unsettled. To settle a record is to count it under its final outcome, such as Equal or
+// Differing, which usually deletes the finding if the record is in sync. An Uncounted sweep syncs records, but stores no result. A
+// scan is open while it is running or paused.
+//
+// These are a check's phases in ascending order. It may skip some. When it is not running, it is in Idle, the lowest phase.
+//
+//	Clearing     removes the findings of the previous check
+//	NotingHolds  notes the records that have a hold (only the sweep)
+//	Listing      visits the records that the system lists
+//	Unlisted     visits the linked records that the listing lacked
+//	Uncreated    visits the pact's records that have no link
+//	Reopening    makes records unsettled again (only when a finished check is reopened)
+//	Settling     compares the unsettled records again, in rounds
+//
+// Three fields schedule the sweep:
+//
+//	DueMillis       while the sweep is open, the time of its next step; after its end, the start of the next sweep
+//	NextMillis      the start of the next sweep, kept here while this sweep is open and needs DueMillis; or 0
+//	FollowUpMillis  after the sweep's end, the start of its follow-up; or 0
 
 const (
 	// rereadPeriod is the number of sweeps within which each record is read once, even if its listed revision is known.
@@ -42,7 +63,8 @@ func advanceSweep(t *txn.Txn, system string) error {
 	// The sweep is due too late if the clock has stepped back, or if the interval was shortened.
 	dueTooLate := c.DueMillis > t.Now+c.intervalMillis()
 	sweepDue := !c.Open() && c.DueMillis <= t.Now
-	// An open sweep that has visited all local records, or its follow-up, gives way when the next sweep is due.
+	// An open sweep that is past the phase Unlisted has visited all local records. Such a sweep, or its follow-up, gives way when
+	// the next sweep is due.
 	nextSweepDue := c.CurrentPhase() > Unlisted && c.NextMillis != 0 && c.NextMillis <= t.Now
 	followUpDue := !c.Open() && c.FollowUpMillis != 0 && c.FollowUpMillis <= t.Now
 	switch {
@@ -52,6 +74,8 @@ func advanceSweep(t *txn.Txn, system string) error {
 		c.begin(&agentv1.Scan{Kind: model.Sweep, Number: c.Number, Again: c.Again})
 	case followUpDue:
 		c.enter(Reopening)
+		// The sweep is open again, so DueMillis changes its meaning. The start of the next sweep moves to NextMillis, from where
+		// scheduleNext restores it. DueMillis becomes 0, so that the first step is due at once. The follow-up's time is used up.
 		c.State, c.NextMillis, c.DueMillis, c.FollowUpMillis = model.ScanRunning, c.DueMillis, 0, 0
 	}
 	if c.Open() && c.DueMillis <= t.Now {
@@ -63,7 +87,8 @@ func advanceSweep(t *txn.Txn, system string) error {
 	return c.saveSweep()
 }
 
-// saveSweep saves the sweep, and sets its timer.
+// saveSweep saves the sweep, and sets its timer: for the next step of an open sweep, which is at least paceMillis away, and
+// otherwise for the next sweep or the follow-up, whichever comes first.
 func (c check) saveSweep() error {
 	at := c.DueMillis
 	if c.Open() {
@@ -75,7 +100,8 @@ func (c check) saveSweep() error {
 	return c.save()
 }
 
-// checkCountable gives up the result of a sweep that cannot compare all records. The sweep still syncs them.
+// checkCountable gives up the result of a sweep that cannot compare all records: the sweep covers only the linked records, the
+// system can only be written, or the system has no pact. The sweep still syncs the records that it reads.
 func (c check) checkCountable() {
 	if c.isSweep() && (c.LinkedOnly || c.t.Config.Systems[c.system].WriteOnly || c.t.PactOf(c.system) == nil) {
 		c.Uncounted = true
@@ -88,6 +114,8 @@ func (c check) intervalMillis() int64 { return c.t.Config.SweepInterval(c.system
 // sweep, and the time of a follow-up if some records are not in sync.
 func (c check) scheduleNext(followUp bool) {
 	c.DueMillis = cmp.Or(c.NextMillis, c.t.Now+c.intervalMillis())
+	// The next sweep follows at once if it was requested during this sweep (Again), or if this sweep left out the unlinked
+	// records.
 	if c.Again || c.LinkedOnly {
 		c.DueMillis = c.t.Now + paceMillis
 	}
@@ -143,13 +171,18 @@ func IsLinkedOver(t *txn.Txn, system string) (bool, error) {
 }
 
 // isRereadDue reports whether this sweep reads a record even if its revision is known.
+//
+// Number counts the completed sweeps, so each record has its turn once in rereadPeriod sweeps.
 func (c check) isRereadDue(key connectors.Key) bool {
 	return (uint64(crc32.ChecksumIEEE([]byte(key)))+c.Number)%rereadPeriod == 0
 }
 
 // noteHolds visits a page of the system's holds, and makes their linked records unsettled, so that the sweep reads those records.
 // The sweep needs this phase because the hold of an entry, such as a refused comment, cannot be found from the entry's record.
-// Holds that are intended, or that only describe a partner's system, are skipped.
+//
+// Three kinds of hold are skipped: a hold without a local record, a hold that only describes a partner's system, and a hold whose
+// difference is wanted (the outcome Intended). For example, a file exceeds the size limit that the user has chosen, or an operator
+// has skipped the change.
 func (c check) noteHolds() error {
 	c.LastPage = true
 	if c.Uncounted {
@@ -177,12 +210,14 @@ func (c check) noteHolds() error {
 // an outcome. reads is the number of reads that the caller is queuing for the record, which count toward maxReads.
 func (c check) expect(key connectors.Key, reads uint64) error {
 	s := verified.Subject{Key: key}
+	// If the record has no finding, found is zero, and the zero outcome is Unsettled. So such a record passes the next test.
 	found, exists, err := c.findings().Get(c.t.Tx, s)
 	if err != nil || c.Uncounted || found.Outcome != verified.Unsettled {
 		return err
 	}
 	if !exists {
-		// In this phase, a record without a finding has been settled already: a read has just shown it to be equal.
+		// The phase Settling selects only records that have an unsettled finding. If that finding is gone, another read has
+		// settled the record as in sync since it was selected. A new finding would count the record twice.
 		if c.CurrentPhase() == Settling {
 			return nil
 		}
@@ -201,6 +236,7 @@ func compareSynced(t *txn.Txn, system string, key connectors.Key, verify func() 
 		return err
 	}
 	loaded, err := load(t, system, model.SweepSlot)
+	// In the phase Idle the sweep has ended, and in the phase Clearing the finding is left from the previous sweep.
 	if err != nil || loaded.CurrentPhase() <= Clearing || loaded.Uncounted {
 		return err
 	}
@@ -213,7 +249,8 @@ func compareSynced(t *txn.Txn, system string, key connectors.Key, verify func() 
 	if err != nil {
 		return err
 	}
-	// The work queue will retry the read, so the record stays unsettled.
+	// The read has failed, but the work queue will retry it, so the record stays unsettled. The finding keeps the failure, which
+	// is reported if no retry succeeds in time.
 	if verified.OutcomeOf(v.Differences) == verified.Unreadable && progress == verified.Waiting {
 		found.Record, found.Number, found.Differences = v.Record, v.Number, v.Differences[:min(len(v.Differences), maxDifferences)]
 		return c.findings().Put(t.Tx, s, found)

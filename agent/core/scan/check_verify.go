@@ -23,6 +23,11 @@ import (
 // file starts a verification, judges its reads, and repairs the differences if the operator asks for that afterward.
 //
 // To settle a record is to count it under its final outcome. To postpone a record is to compare it again in a later round.
+//
+// A verdict is the result of one comparison, and a finding is its stored form. The rounds take place in the last phase, Settling.
+// The outcomes are ordered: Unsettled (zero, no outcome yet), Equal, Intended (differs because of a setting or an operator's
+// decision), UnderWay, Unreadable and Differing. A difference has the reason Unsent if the agent has missed a local change, and
+// Unwritten if it has not applied a change of the pact. clockAhead is how far the system's clock is ahead of the agent's.
 
 // startVerification starts a verification, unless the system already has an open verification or can only be written. In any
 // case, it first stores which limitations the operator accepts or no longer accepts. A limitation is a field that the system
@@ -62,6 +67,7 @@ func HandleRepair(t *txn.Txn, e event.RepairCommand) error {
 	}
 	t.AddEffect(effect.CommandResult{})
 	r.enter(Reopening)
+	// The phase Reopening queues the repairs. With both times at 0, the next step is due at once, and there is no early round.
 	r.State, r.Repaired, r.DueMillis, r.FollowUpMillis = model.ScanRunning, true, 0, 0
 	return check{r}.advanceVerification()
 }
@@ -112,7 +118,8 @@ func (c check) judge(s verified.Subject, v *Verdict, rec *connectors.Record, clo
 	if err != nil {
 		return err
 	}
-	// SettleUntilMillis is 0 in the early round, which comes before the awaited poll and confirms no difference.
+	// SettleUntilMillis is 0 in the early round. That round comes before the poll that is sure to list the edits that were seen,
+	// so it confirms no difference.
 	switch settling := c.CurrentPhase() == Settling && c.SettleUntilMillis != 0; {
 	case settling && now == before.Fingerprint && outcome != verified.UnderWay:
 		return c.settle(s, v)
@@ -161,6 +168,8 @@ func (c check) fingerprint(v *Verdict, rec *connectors.Record) (string, error) {
 }
 
 // listedBy returns the time from which a poll is sure to list the last change of rec. rec is nil if no record was read.
+//
+// That is the time of the change plus MaxStaleness, the longest time by which the system's listing may lag.
 func (c check) listedBy(rec *connectors.Record, clockAhead time.Duration) int64 {
 	// The margin allows for systems whose update times are coarse.
 	const margin = time.Minute
@@ -198,6 +207,8 @@ func (c check) repair(s verified.Subject, found *verified.Finding) error {
 		return err
 	}
 	for _, d := range found.Differences {
+		// Drifted means that the values differ although the shadow shows them as synced. Edited means that a user has edited a
+		// one-way copy. Syncing would do nothing in either case, unless Distrust clears that part of the shadow.
 		hiddenByShadow := d.Reason == verified.Drifted || d.Reason == verified.Edited
 		switch {
 		case !hiddenByShadow || sh == nil:

@@ -16,6 +16,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// A dry run syncs a record on a transaction that is then discarded. This file turns what that transaction has collected into a
+// list of actions that an operator can read. An entry is a comment, worklog or attachment.
+
 // PlannedAction is one change to a record that a dry run found.
 type PlannedAction struct {
 	// Kind is journal.Shared, Edited, LeftScope or ReenteredScope for a change to the pact. It is Created or Writing for a change
@@ -51,6 +54,7 @@ func collectPlannedActions(t *txn.Txn, system string, out *PreviewResult) error 
 			if err != nil {
 				return err
 			}
+			// Users are not shown a hold that the dry run has closed again, or that only reports an unknown person.
 			action.Outgoing, action.Internal = h.Outgoing, !open || h.Code == model.CodePersonUnknown
 		default:
 			continue
@@ -94,8 +98,8 @@ func EntryText(entry value.Value) string {
 	return cmp.Or(body.AsText(), name.AsText())
 }
 
-// actionsOfWrite describes the write w, whose intent is in. A create or the write of an entry is one action. An update has one
-// action for each register that it writes.
+// actionsOfWrite describes the write w. The argument in is the intent of that write. A create or the write of an entry is one
+// action. An update has one action for each register that it writes.
 func actionsOfWrite(t *txn.Txn, w *effect.Write, in *plan.Intent) (out []PlannedAction) {
 	if in.Kind == connectors.WriteCreate {
 		return []PlannedAction{{Kind: journal.Created, Value: new(value.Map(w.Write.Fields))}}
@@ -112,6 +116,7 @@ func actionsOfWrite(t *txn.Txn, w *effect.Write, in *plan.Intent) (out []Planned
 	p := t.PactOf(w.System)
 	for f, field := range in.Fields.All() {
 		v := value.Map(field.Writes.Map())
+		// A part is one of several registers of a field, such as an element of a set.
 		if f.IsPart() {
 			v = field.Writes.Get(string(f))
 		} else if in.AppliesDelete() {

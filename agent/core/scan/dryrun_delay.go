@@ -20,6 +20,10 @@ import (
 // This file explains to a sweep or a verification why a change has not arrived. The change may be under way, or a hold, a pause
 // or repeated failures may stop it. If nothing explains the delay, the agent has missed the change. The file also judges shared
 // records that a system lacks altogether, in VerifyUncreated.
+//
+// Terms: Each difference in a Verdict has a reason. Unsent means that the agent has missed a local change, and Unwritten that it
+// has not applied a change of the pact. Sending and Writing are the same two changes while they are under way. A verdict is
+// Ignored if the record is left out of the comparison. A dry run syncs on a transaction that is discarded.
 
 // stalledAttempts is the number of failed attempts from which a record's work no longer counts as under way.
 const stalledAttempts = 4
@@ -30,6 +34,8 @@ const stalledAttempts = 4
 func VerifyUncreated(t *txn.Txn, system string, id crdt.RecordID) (v Verdict, err error) {
 	p, ignored := t.PactOf(system), Verdict{Ignored: true}
 	life, err := t.Life(p, id)
+	// life is the lifecycle register. The record is incomplete without it, and the register does not count if the pact forbids its
+	// op.
 	if err != nil || life.IsZero() || plan.IsDeleted(&life) || p.CheckFeedOp(&life.Op) != "" {
 		return ignored, err
 	}
@@ -83,6 +89,7 @@ func whyUncreated(t *txn.Txn, system string, id crdt.RecordID) (verified.Reason,
 	if err != nil || r.IsZero() {
 		return verified.Unwritten, err
 	}
+	// If the record was unlinked on purpose, its absence is accepted.
 	if link, readable := t.OpenLink(&r); link.Unlinked {
 		return verified.Accepted, nil
 	} else if !readable {
@@ -128,6 +135,7 @@ func explainDelay(t *txn.Txn, system string, s verified.Subject, v *Verdict, syn
 		return err
 	}
 	trial := t
+	// No dry run is needed if queued work or a pause explains the delay already.
 	if sync != nil && progress != verified.Waiting && progress != verified.Paused {
 		trial = t.ForkDryRun()
 		if err := sync(trial); err != nil {

@@ -15,6 +15,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// This file previews the sync of one record. It runs the real stages on a transaction that is discarded (a dry run).
+
 // PreviewResult describes what syncing a record would do.
 type PreviewResult struct {
 	pipeline.Counts // counts this one record

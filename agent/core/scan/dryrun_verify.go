@@ -29,6 +29,10 @@ import (
 //
 // A link is paused if its record is restricted, out of scope or deleted elsewhere. A link is detached if its local record was
 // deleted, and that deletion needs no more work.
+//
+// Each reason implies an outcome. The outcomes are ordered: Unsettled (zero, no outcome yet), Equal, Intended (differs because of
+// a setting or an operator's decision), UnderWay, Unreadable and Differing. A follower is an additional local record that receives
+// only the status and some comments of a shared record. A fork is a copy of the transaction whose writes are discarded.
 
 // Verdict is the result of comparing one record with the pact.
 type Verdict struct {
@@ -114,6 +118,7 @@ func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, need
 		return v, false, err
 	}
 	v = Verdict{Record: sh.ID, Number: sh.Number}
+	// ended is true if all copies of the record in other systems have stopped syncing.
 	ended, err := links.HasEndedElsewhere(t, system, sh.Shared())
 	if err != nil {
 		return v, false, err
@@ -130,6 +135,8 @@ func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, need
 		v.add(verified.KindRecord, reason)
 		return v, false, nil
 	}
+	// The shadow is not enough if a delete has yet to be applied, if the last read lacked a synced field (Partial), or for a
+	// follower.
 	if deleted || sh.Partial || sh.IsFollower() {
 		return v, true, nil
 	}
@@ -148,6 +155,7 @@ func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, need
 	}
 	held, err := waits.HoldsOfRecord(t.Tx, system, sh.ID)
 	// The shadow lacks a local value that the binding does not send, so only the value's hold shows the difference.
+	// An intended hold only records the effect of a setting.
 	for _, h := range held {
 		if h.Outgoing && h.IsIntended() {
 			v.add(verified.KindField, verified.Kept)
@@ -201,6 +209,7 @@ func verifyUnlinked(t *txn.Txn, rc *plan.Context) (v Verdict, undecided bool, er
 		return v, false, err
 	}
 	v.Differences = []verified.Difference{d}
+	// A hold that is not the mere effect of a setting or a decision explains why the record is not shared.
 	if held && !rc.Rec.Deleted && d.Reason.Outcome() != verified.Intended {
 		return v, false, nil
 	}
@@ -210,6 +219,7 @@ func verifyUnlinked(t *txn.Txn, rc *plan.Context) (v Verdict, undecided bool, er
 		return ignored, false, err
 	}
 	// The record is also ignored if it was unlinked, a restore has lost that unlink, and the agent has yet to repeat the unlink.
+	// The former link, which the record had before this sync or this store knew it, shows that unlink.
 	var former plan.LocalFacts
 	if err := links.LoadAdoption(t, rc, &former); err != nil {
 		return v, false, err
@@ -242,6 +252,8 @@ func verifyLinked(t *txn.Txn, rc *plan.Context) (Verdict, error) {
 		v.add(verified.KindExtraRecord, verified.DeletedKept)
 	case admission.Verdict == plan.MatchFailed:
 		v.Differences = []verified.Difference{{Kind: verified.KindRecord, Reason: verified.Held, Code: model.CodeMatchFailed, Message: admission.Problem.Message, Outgoing: true}}
+	// The record does not sync if the binding does not admit it, if the system has closed it for good (Final), or if all its other
+	// copies have stopped syncing.
 	case admission.Verdict != plan.Admitted, rc.Rec.Final, ended && !deleted:
 		v.add(verified.KindRecord, verified.OutOfScope)
 	// The record was deleted on both sides, and a user has restored the local record.

@@ -23,6 +23,13 @@ import (
 // A job is a scan that syncs many records at once. A backfill shares a system's existing records. A resync reads the linked
 // records again, or only one record. A rebind visits all records after the binding has changed. A job starts in startJob, and the
 // scheduler continues it with AdvanceJob.
+//
+// A job passes some of these phases: Clearing removes the rows of the previous job, Listing visits the records that the system
+// lists, Unlisted the linked records that no listing has covered, and Uncreated the pact's records without a link. Reading waits
+// for the remaining reads.
+//
+// Terms: A preset is the part of a scan that depends on its kind. Live work is the sync of edits as they happen. A job is open
+// while it is running or paused. A dry run counts what a backfill would do, and changes nothing.
 
 // job is the preset of backfills, resyncs and rebinds. It syncs records at a lower priority than live edits.
 type job struct{ *run }
@@ -55,6 +62,7 @@ func startJob(t *txn.Txn, system string, settings *agentv1.Scan) error {
 	case r.Open():
 		r.RebindPending = true
 	default:
+		// A pending rebind carries over to the new job, unless the new job is that rebind.
 		settings.RebindPending = r.RebindPending && settings.Kind != model.Rebind
 		r.begin(settings)
 	}
@@ -88,6 +96,7 @@ func AdvanceJob(t *txn.Txn, system string) error {
 	}
 	if r.State == model.ScanRunning {
 		if r.isBackfill() {
+			// The other sites learn of a backfill first. The job waits until the hub has ordered that announcement.
 			if ready, err := links.AnnounceBackfill(t, system); err != nil || !ready {
 				return err
 			}
@@ -168,6 +177,7 @@ func (j job) visitListed(item connectors.Item, _ time.Duration) error {
 	if !skip {
 		return j.want(item.Key)
 	}
+	// Unread counts the records that were skipped without a read, which PerSecond leaves out of the rate.
 	j.Total, j.Unread = j.Total+1, j.Unread+1
 	j.addCounts(pipeline.Counts{Skipped: 1})
 	return nil
@@ -274,6 +284,8 @@ func (j job) excludes(rec *connectors.Record) (bool, error) {
 }
 
 // count adds the outcome of a read to the job's counts, and the time since the previous read to the job's running time.
+//
+// RunMillis is the time up to which the running time, ActiveMillis, has been counted.
 func (j job) count(outcome pipeline.Counts) {
 	j.addCounts(outcome)
 	if j.State == model.ScanRunning {

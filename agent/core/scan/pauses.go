@@ -28,6 +28,8 @@ func EndPause(t *txn.Txn, system string) error {
 	if err := table.Pauses.At(system).Delete(t.Tx); err != nil {
 		return err
 	}
+	// The system's job, such as a backfill, could not run during the pause. Leave that time out of the job's measured rate, which
+	// would otherwise drop and make the estimate of the remaining time too long.
 	return restartJobClock(t, system)
 }
 
@@ -38,6 +40,7 @@ func RefreshPause(t *txn.Txn, system string) (bool, error) {
 		return false, nil
 	}
 	p, ok, err := GetPause(t.Tx, system)
+	// A pause without an end time lasts until an operator ends it.
 	if err != nil || !ok || p.UntilMillis == 0 {
 		return ok, err
 	}

@@ -20,6 +20,13 @@ import (
 // A plan shows an operator what a changed binding would do to the live records, before that binding is activated. The plan first
 // collects the keys of all local records, and thins them out if the operator has asked for a sample. It then has the driver
 // preview those records, and after them the shared records that the system lacks.
+//
+// A plan passes these phases: Clearing removes the rows of the previous plan. Listing collects the keys that the system lists, and
+// Unlisted the keys of the other linked records. Sampling thins the keys out. Reading previews the local records, Uncreated
+// previews the shared records, and Settling completes the report.
+//
+// A preset is the part of a scan that depends on its kind. A pending record is selected (by want) and not yet previewed. LastPage
+// ends the current phase, and Calling is true while the driver works.
 
 // bindingPlan is the preset that previews a candidate binding. The core cannot compile a binding, so the driver previews the
 // records of each effect.Plan, and the scan stores the driver's report.
@@ -50,6 +57,7 @@ func (p bindingPlan) leavePhase() error {
 	case phase == Unlisted && p.Sample > 0 && p.Sample < p.Total:
 		p.enter(Sampling)
 	case phase == Unlisted, phase == Sampling:
+		// The records that are still pending are all that will be previewed.
 		p.Total = p.Pending
 		p.enter(Reading)
 	case phase == Reading && p.Sample == 0: // a sample cannot determine which shared records exist locally
@@ -100,6 +108,8 @@ func (p bindingPlan) thinOut() error {
 			return store.ErrStop
 		}
 		p.Position, p.Sampled = bytes.Clone(key), p.Sampled+1
+		// Sampled counts the visited records. Keep this record if the sample's share of them has just reached the next whole
+		// number.
 		if p.Sampled*p.Sample/p.Total > (p.Sampled-1)*p.Sample/p.Total {
 			return nil
 		}
@@ -143,6 +153,7 @@ func HandlePlanned(t *txn.Txn, e event.Planned) error {
 	if err != nil || r == nil {
 		return err
 	}
+	// A call that has previewed some records has made progress, even if it then failed.
 	if r.Calling, r.Report = false, e.Report; e.Fault == nil || e.Records > 0 {
 		r.Failures = 0
 	}

@@ -19,6 +19,13 @@ import (
 // sweep hand their records to the work queue, which syncs them; the results come back through Ingest and HandleReadFailed.
 // Verifications, plans and dry runs read beside the queue, and change nothing; the results come back through HandleInspected, or
 // through HandlePlanned for a plan.
+//
+// Terms: A job is a backfill, resync or rebind. A check is a sweep or a verification, and a finding is what a check has stored
+// about one record. A record is unsettled while the check has yet to compare it. Each system has a slot for each of its four
+// scans: job, sweep, verification and plan. A preset is the part of a scan that depends on its kind.
+//
+// The counter Pending has the selected records that are yet to be read. The counter Reading has the records in the work queue
+// whose reads have not failed. The phase Reading is something else: in it, a job or a plan has found all local records.
 
 // A row in the table ScanItems names a record, and has one of these stages.
 const (
@@ -75,6 +82,7 @@ func (r *run) startReads() error {
 	if err != nil {
 		return err
 	}
+	// The scan may be waiting for the work queue although the system has no call in flight.
 	if st.InFlight == 0 && (r.Reading > 0 || r.CurrentPhase() == Reading) {
 		if err := r.requeueDropped(); err != nil {
 			return err
@@ -124,6 +132,7 @@ func (r *run) startReads() error {
 func (r *run) room(inFlight int) int {
 	config, batch := r.t.Config, max(r.t.Config.Systems[r.system].Capabilities.ReadBatch, 1)
 	switch {
+	// A read-only scan makes one call at a time. If it collects all its records first (walksAhead), it reads only afterward.
 	case r.isReadOnly() && (r.Calling || r.walksAhead()):
 		return 0
 	case r.isReadOnly():
@@ -154,6 +163,8 @@ func (r *run) enqueue(keys []connectors.Key) error {
 				return err
 			}
 		}
+		// If the record is backing off, only a job keeps a row for it, because the job must count the result. The sweep's
+		// unsettled finding serves the same purpose.
 		backsOff, err := r.enqueueRead(key)
 		switch {
 		case err != nil:
@@ -215,6 +226,7 @@ func awaiting(t *txn.Txn, system string, slot model.ScanSlot, key connectors.Key
 		return nil, nil, err
 	}
 	r, err := load(t, system, slot)
+	// The phases up to Clearing are those of a scan that has ended, or that is still removing the rows of its predecessor.
 	if err != nil || r.CurrentPhase() <= Clearing { // the row is left from a canceled scan
 		return nil, nil, err
 	}
@@ -223,6 +235,7 @@ func awaiting(t *txn.Txn, system string, slot model.ScanSlot, key connectors.Key
 
 // finishRead ends the wait for a queued record, and saves the scan.
 func (r *run) finishRead(key connectors.Key, item *agentv1.ScanItem) error {
+	// A record whose read has failed before is no longer counted in Reading.
 	if item.FailedMillis == 0 {
 		r.Reading--
 	}
@@ -351,6 +364,9 @@ func (r *run) failRead(e *event.ReadFailed, item *agentv1.ScanItem) error {
 }
 
 // isHopeless reports whether the reads of a record keep failing although polls succeed.
+//
+// The system is then up, so the fault lies with the record. The last poll must be later than the record's first failure by more
+// than the longest retry delay.
 func (r *run) isHopeless(key connectors.Key, item *agentv1.ScanItem) (bool, error) {
 	state, _, err := waits.LoadWork(r.t, r.system, model.KeyItem(key))
 	if err != nil || item.FailedMillis == 0 || state.Attempts < stages.MaxUnlinkedReads {
@@ -384,7 +400,8 @@ func HandleInspected(t *txn.Txn, e event.Inspected) error {
 			outage = fault
 		}
 	}
-	// Failures do not add up in the phase Settling, because that phase reads the very records that have failed before.
+	// Failures do not add up in the phase Settling, because in that phase a verification reads the very records that have failed
+	// before.
 	if r.Calling = false; answered || r.CurrentPhase() == Settling {
 		r.Failures = 0
 	}

@@ -13,6 +13,13 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// This file stores scans, and handles the commands that start, pause and cancel them. walk.go has the phases that a scan passes,
+// from Clearing, which removes the previous scan's rows, to Idle after its end.
+//
+// Terms: A job is a backfill, a resync or a rebind, all of which sync many records. A check is a sweep or a verification, which
+// compares records with the pact and stores a finding for each record that differs. A plan previews a changed binding. A scan's
+// items are its rows about the records that it has yet to read.
+
 // Scan is the stored state of a scan, which walks over the records of a system in the background. A system has four slots, for
 // its job, its sweep, its verification and its plan. The last scan of each slot is kept for status queries.
 type Scan struct{ *agentv1.Scan }
@@ -179,6 +186,7 @@ func HandleSetState(t *txn.Txn, e event.SetScanStateCommand) error {
 		return nil
 	}
 	t.AddEffect(effect.CommandResult{})
+	// Any wait of the scan ends. RunMillis restarts, so that the time of a pause does not lower a job's measured rate.
 	r.State, r.RunMillis, r.WaitCode, r.DueMillis, r.ReadMillis = e.State, t.Now, "", 0, 0
 	if e.State == model.ScanCanceled {
 		r.end(e.State)
@@ -203,6 +211,7 @@ func Resume(t *txn.Txn, system string, rebuilt bool) error {
 		case rebuilt && slot != model.JobSlot:
 			err = r.cell.Delete()
 		case r.Open():
+			// RunMillis restarts, so that the agent's downtime does not lower a job's measured rate.
 			r.Calling, r.RunMillis = false, t.Now
 			t.WakeAt(t.Now)
 			err = r.save()

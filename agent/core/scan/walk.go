@@ -24,6 +24,11 @@ import (
 // This file has the walk that all kinds of scan share. It starts in advance, which takes a scan through its phases, one page of
 // records at a time. The scan's preset (job, check or bindingPlan) decides which phases there are, and what happens to each
 // record. The sweep is the periodic check, and runs slowly in the background.
+//
+// Terms: A job is a backfill, a resync or a rebind. A check is a sweep or a verification, and a finding is what it stores about
+// one record. A plan previews a changed binding. A system has one slot each for a job, the sweep, a verification and a plan.
+// Pending and Reading count the selected records whose reads have yet to start or to end. Calling is true while a call of the scan
+// is in flight. The step's budget limits how much one transaction writes.
 
 // Phase is what a scan is doing. The values are stored.
 type Phase uint32
@@ -99,6 +104,7 @@ func (r *run) step() (more bool, err error) {
 	}
 	hasReadsToStart := r.Pending > pending && !r.walksAhead()
 	more = r.LastPage || hasReadsToStart
+	// No result of a call will continue the scan, so it needs a timer. In the phase Reading, the work queue's results continue it.
 	if !more && !r.Calling && r.CurrentPhase() != Reading {
 		r.wakeAt(r.DueMillis)
 	}
@@ -171,6 +177,7 @@ func (r *run) clear() error {
 	}
 	findings := r.findings()
 	err := findings.Each(r.t.Tx, nil, func(s verified.Subject, _ verified.Finding) error { return remove(findings.Position(s)) })
+	// If the limit was not reached, no row is left.
 	r.LastPage = left > 0
 	return err
 }
@@ -224,6 +231,7 @@ func HandleListed(t *txn.Txn, e event.ScanListed) error {
 	if err != nil || r == nil {
 		return err
 	}
+	// A page may arrive in several events. Partial is true in all but the last.
 	r.Calling = e.Partial
 	r.pace()
 	if e.Fault != nil {
