@@ -1,5 +1,5 @@
 // Sets up each job of the first step with its defaults, and follows the previewed record to the other side.
-// The jobs with an escalation and with a partner are in setup.test.mjs.
+// The jobs with an escalation and with a partner are in setup.test.mjs. With SCREENSHOTS, it saves the pictures of docs/jobs.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -13,17 +13,33 @@ async function begin(t, job, ...names) {
   return { systems, accounts: systems.accounts, up, tab, arrives };
 }
 
-// preview goes to the third step, unless the tab is there, and checks that the copy shows texts.
+// showExample turns the preview to the first example that has a text, and returns the text of its copy.
+async function showExample(tab, text) {
+  const url = new URL(tab.page.url()), hasText = () => tab.page.locator('.copy-row').filter({ hasText: text }).count();
+  for (let example = 1; !await hasText(); example++) {
+    assert.ok(example <= 3, `no example has ${text}:\n${await tab.page.locator('#content').innerText()}`);
+    url.searchParams.set('example', example);
+    await tab.page.goto(url.href);
+  }
+  return (await tab.page.locator('.copy-row > .side:last-child').allInnerTexts()).join('\n');
+}
+
+// picture saves the job's picture, of the example that has a text.
+async function picture(tab, name, text) {
+  await showExample(tab, text);
+  await tab.previewPicture(`jobs/${name}`);
+}
+
+// preview goes to the third step, unless the tab is there, and checks that the copy of an example shows texts.
 async function preview(tab, name, ...texts) {
   if (!tab.page.url().includes('/setup/preview')) {
     await tab.inspect(`job-${name}-connect`);
     await tab.open(tab.button('Show a preview'));
   }
   await tab.see('Add a field');
-  const copy = (await tab.page.locator('.copy-row > .side:last-child').allInnerTexts()).join('\n');
+  const copy = await showExample(tab, texts[0]);
   for (const text of texts) assert.ok(copy.includes(text), `the copy lacks ${text}:\n${copy}`);
   await tab.inspect(`job-${name}-preview`);
-  return copy;
 }
 
 async function start(tab) {
@@ -42,6 +58,10 @@ async function runStatements(tab, name) {
 
 test('keep two trackers the same, on a real Gitea and a real Redmine', async (t) => {
   const { systems, accounts: { gitea, redmine }, tab } = await begin(t, 'Keep two trackers the same', 'gitea', 'redmine');
+  const ordinary = await systems.write('gitea', {
+    title: 'Invoice export fails above 10,000 rows', description: '1. Open **Billing**\n2. Choose **Export all**\n\nThe download stops with `504 Gateway Timeout`.',
+  });
+  await systems.write('gitea', { key: ordinary, comment: 'Streaming the rows fixes it. I will send a patch today.' });
   const title = 'Экспорт падает при 10 000 строк / 导出失败';
   const key = await systems.write('gitea', { title, description: '## Steps\n\n1. Open **Billing**\n2. Run `export --all`\n\n```\npanic: index out of range\n```' });
   await systems.write('gitea', { key, comment: 'Still happens on main.' });
@@ -49,6 +69,7 @@ test('keep two trackers the same, on a real Gitea and a real Redmine', async (t)
   await connect(tab, 'Redmine', redmine);
   await tab.select(tab.field(/^Project/), redmine.scope.project);
   await preview(tab, 'trackers', title, 'panic: index out of range', 'Still happens on main.');
+  await picture(tab, 'trackers', 'Invoice export');
   await start(tab);
   await systems.awaitTitle('redmine', title);
 });
@@ -56,10 +77,14 @@ test('keep two trackers the same, on a real Gitea and a real Redmine', async (t)
 test('follow an upstream project', async (t) => {
   const { systems, accounts: { github, jira }, tab } = await begin(t, 'Follow an upstream project', 'github', 'jira');
   await systems.write('github', { title: 'Unrelated' });
-  await systems.write('github', { title: 'Memory leak in the parser', labels: 'track' });
+  const key = await systems.write('github', {
+    title: 'Memory leak in the parser', description: 'Since version 3.2, `parse()` keeps about 2 MB for each file that it has read.', labels: 'bug,track',
+  });
+  await systems.write('github', { key, comment: 'Confirmed. The fix will be in 3.2.1.' });
   await connect(tab, 'GitHub', { ...github, url: `${github.url}/${github.scope.repository}/issues` });
   await connect(tab, 'Jira', { ...jira, url: `${jira.url}/browse/${jira.scope.project}-1` });
   await preview(tab, 'track', 'Memory leak in the parser');
+  await picture(tab, 'track', 'Memory leak');
   await start(tab);
   await systems.awaitTitle('jira', 'Memory leak in the parser');
   assert.deepEqual(await systems.titles('jira'), ['Memory leak in the parser']);
@@ -67,23 +92,28 @@ test('follow an upstream project', async (t) => {
 
 test('sales and marketing', async (t) => {
   const { systems, accounts, tab, arrives } = await begin(t, 'Sales and marketing', 'hubspot', 'salesforce');
-  await systems.add('hubspot', 'contact.contact', { email: 'zoe@initech.example', first_name: 'Zoë', last_name: 'Lindqvist', job_title: 'Head of Purchasing' });
+  await systems.add('hubspot', 'contact.contact', {
+    email: 'zoe@initech.example', first_name: 'Zoë', last_name: 'Lindqvist', job_title: 'Head of Purchasing', company_name: 'Initech',
+    phone: '+1 512 555 0142', address: 'line1=410 Congress Ave, city=Austin, postal_code=78701, country=US', consent: 'subscribed',
+  });
   await connect(tab, 'HubSpot', accounts.hubspot);
   await connect(tab, 'Salesforce', accounts.salesforce);
   await tab.field('New people').waitFor();
   await preview(tab, 'sales', 'zoe@initech.example', 'Lindqvist');
+  await picture(tab, 'sales', 'Lindqvist');
   await start(tab);
   await arrives('salesforce', 'contact.contact', 'zoe@initech.example');
 });
 
 test('store, inventory and payments', async (t) => {
   const { systems, accounts, tab, arrives } = await begin(t, 'Store, inventory and payments', 'shopify', 'stripe');
-  await systems.add('shopify', 'catalog.variant', { sku: 'MUG', title: 'Enamel mug', price: '14 USD' });
+  await systems.add('shopify', 'catalog.variant', { sku: 'MUG-12-BLUE', title: 'Enamel mug, 12 oz, blue', price: '14.50 USD' });
   await connect(tab, 'Shopify', accounts.shopify);
   await connect(tab, 'Stripe', accounts.stripe);
   await preview(tab, 'store', 'Enamel mug');
+  await picture(tab, 'store', 'Enamel mug');
   await start(tab);
-  await arrives('stripe', 'catalog.variant', 'MUG');
+  await arrives('stripe', 'catalog.variant', 'MUG-12-BLUE');
 });
 
 test('calendars, with only the busy times, on a real Radicale', async (t) => {
@@ -92,11 +122,17 @@ test('calendars, with only the busy times, on a real Radicale', async (t) => {
     'BEGIN:VEVENT\nUID:talks\nDTSTAMP:20260101T000000Z\nRECURRENCE-ID:20270111T090000Z\nDTSTART:20270111T140000Z\nSUMMARY:Secret, moved\nLOCATION:Secret hotel';
   await systems.add('radicale', 'work', { uid: 'talks', lines: series });
   await systems.add('radicale', 'work', { uid: 'doctor', lines: 'SUMMARY:Secret doctor\nCLASS:PRIVATE' });
+  await systems.add('radicale', 'work', {
+    uid: '7f3a9c52',
+    lines: 'DTEND:20270104T103000Z\nSTATUS:CONFIRMED\nSUMMARY:Budget review with Initech\nLOCATION:Conference room 2\nDESCRIPTION:Agree on the prices for next year.',
+  });
   const first = await connect(tab, 'CalDAV', accounts.radicale), second = await pick(tab, /^CalDAV Connected/);
   await tab.select(first.getByLabel(/^Calendar/), 'work');
   await tab.select(second.getByLabel(/^Calendar/), 'shared');
   await tab.check(tab.field('Only busy times'));
-  assert.doesNotMatch(await preview(tab, 'calendars', 'Busy'), /secret/i);
+  await preview(tab, 'calendars', 'Busy');
+  assert.doesNotMatch(await showExample(tab, 'Secret'), /secret/i);
+  await picture(tab, 'calendars', 'Budget review');
   await start(tab);
   for (const text of ['20270111T140000', 'UID:doctor']) await arrives('radicale', 'shared', text);
   assert.doesNotMatch(await systems.records('radicale', 'shared'), /secret/i);
@@ -105,7 +141,12 @@ test('calendars, with only the busy times, on a real Radicale', async (t) => {
 test('databases and files, with a real PostgreSQL', async (t) => {
   const { accounts, up, tab, arrives } = await begin(t, 'Databases and files', 'postgres');
   fs.mkdirSync(path.join(up.dir, 'files'), { recursive: true });
-  fs.writeFileSync(path.join(up.dir, 'files', 'customers.csv'), 'id,name,city\n1,Müller & Söhne,Köln\n2,山田商事,東京\n');
+  fs.writeFileSync(path.join(up.dir, 'files', 'customers.csv'), [
+    'id,name,email,city,customer_since',
+    '1,Harbor Coffee Roasters,orders@harbor.example,Portland,2024-03-18',
+    '2,Müller & Söhne,info@mueller.example,Köln,2025-01-07',
+    '3,山田商事,info@yamada.example,東京,2025-06-30\n',
+  ].join('\n'));
   await connect(tab, 'CSV files', { url: `file://${path.join(up.dir, 'files')}` });
   await connect(tab, 'PostgreSQL', accounts.postgres);
   await tab.select(tab.field(/^File/), 'customers.csv');
@@ -113,17 +154,19 @@ test('databases and files, with a real PostgreSQL', async (t) => {
   await tab.see('Which column identifies a row?');
   await runStatements(tab, 'databases');
   await preview(tab, 'databases', 'Müller & Söhne');
+  await picture(tab, 'databases', 'Harbor Coffee');
   await start(tab);
   await arrives('postgres', 'customer', '山田商事');
 });
 
 test('post to a chat', async (t) => {
   const { systems, accounts, tab } = await begin(t, 'Post to a chat', 'jira', 'slack');
-  await systems.write('jira', { title: 'An old issue' });
+  await systems.write('jira', { title: 'Gift cards are declined at checkout', description: 'Three customers have reported it since this morning.', priority: 'High' });
   await connect(tab, 'Jira', { ...accounts.jira, url: `${accounts.jira.url}/browse/${accounts.jira.scope.project}-1` });
   await connect(tab, 'Slack', accounts.slack);
   await tab.select(tab.field(/^Channel/), 'tickets');
-  await preview(tab, 'chat', 'An old issue');
+  await preview(tab, 'chat', 'Gift cards are declined');
+  await picture(tab, 'chat', 'Gift cards');
   await start(tab);
   await systems.write('jira', { title: 'Checkout is down' });
   await until('the message', async () => (await systems.titles('slack')).join().includes('Checkout is down'));
@@ -132,11 +175,14 @@ test('post to a chat', async (t) => {
 
 test('a CRM as tables, in a real PostgreSQL', async (t) => {
   const { systems, accounts, tab, arrives } = await begin(t, 'Your CRM as SQL tables', 'hubspot', 'postgres');
-  await systems.add('hubspot', 'contact.company', { name: 'Initech' });
+  await systems.add('hubspot', 'contact.company', {
+    name: 'Initech', website: 'https://initech.example', phone: '+1 512 555 0100', address: 'line1=410 Congress Ave, city=Austin, postal_code=78701, country=US',
+  });
   await connect(tab, 'HubSpot', accounts.hubspot);
   await connect(tab, 'PostgreSQL', accounts.postgres);
   await runStatements(tab, 'tables');
   await preview(tab, 'tables', 'Initech');
+  await picture(tab, 'tables', 'Initech');
   await start(tab);
   await arrives('postgres', 'company', 'Initech');
 });

@@ -1,5 +1,4 @@
-// Visits the screens of docs/manual that need a partner. With SCREENSHOTS, it saves their pictures, and the frames of the
-// README's animation.
+// Visits the screens of docs/manual that need a partner. With SCREENSHOTS, it saves their pictures.
 import { execFileSync } from 'node:child_process';
 import test from 'node:test';
 import { startDemo, startUp } from './rig.mjs';
@@ -9,26 +8,17 @@ const content = 'main > *', screen = { width: 1100, height: 640 };
 test('a ticket syncs, and the screens of the manual show it', async (t) => {
   const demo = await startDemo(t, '--systems', 'jira,servicenow'), title = 'Invoices show the wrong address';
 
-  await t.test('the animation', async () => {
+  await t.test('a comment and a status come back in the tour', async () => {
     const tab = await demo.newTab(demo.url), original = tab.page.locator('.tour-ticket .tour-cell').first();
-    await tab.page.setViewportSize({ width: 960, height: 520 });
-    const frame = async (number) => {
-      await tab.page.locator('#acme').evaluate((e) => scrollBy(0, e.getBoundingClientRect().top - 12));
-      await tab.picture(`frames/${number}`);
-    };
     await tab.press(tab.button('New ticket at Acme'));
     await tab.type(tab.field('Title'), title);
-    await frame(1);
     await tab.open(tab.button('Create'));
     await tab.see('Answer with a comment');
-    await frame(2);
     await tab.press(tab.button(`Edit ${(await demo.awaitTicket('globex', { title })).number} at Globex`));
     await tab.select(tab.field('Status'), 'In Progress');
     await tab.type(tab.field('Add a comment'), 'We have found the cause.');
-    await frame(3);
     await tab.open(tab.button('Save'));
     for (const text of ['We have found the cause.', 'In Progress']) await original.getByText(text).filter({ visible: true }).waitFor();
-    await frame(4);
     await tab.page.close();
   });
 

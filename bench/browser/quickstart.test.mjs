@@ -1,10 +1,11 @@
-// Follows docs/quickstart.md and then the manual's steps for that sync. With SCREENSHOTS, it saves their pictures.
+// Follows docs/quickstart.md and then the manual's steps for that sync. With SCREENSHOTS, it saves their pictures,
+// and the frames of the README's animation.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
-import { chooseJob, enterAccount, startSimulator, startUp, until } from './rig.mjs';
+import { chooseJob, enterAccount, previewParts, startSimulator, startUp, until } from './rig.mjs';
 
 const read = (name) => fs.readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
 
@@ -66,6 +67,21 @@ class Desk {
     }
     await this.press(this.tab.page.getByRole('button', { name: 'Save' }));
   }
+
+  // frame saves a frame of the animation with a ticket's title, status and comments. It hides the other controls, which would not fit.
+  // fresh is how many of the last comments it highlights.
+  async frame(number, caption, title, fresh) {
+    await this.open(title);
+    await this.tab.page.addStyleTag({ content: `
+      section:not(#ticket), header p, #ticket :is(button, label:not(:has([name=title], [name=status]))) { display: none }
+      header { border: 0; background: none }
+      header > div { padding-bottom: 0 }
+      #ticket form { grid-template-columns: 3fr 1fr; gap: .5rem .75rem; max-width: none }
+      #ticket form > :not(label) { grid-column: 1 / -1 }
+      blockquote { padding-block: .25rem; font-size: 16px; line-height: 1.3 }
+      blockquote:nth-last-of-type(-n+${fresh}) { background: #e3f4f6; outline: 2px solid #0b6670 }` });
+    await this.tab.frame(number, caption, 'h1, #ticket', 952);
+  }
 }
 
 // editFile replaces a pattern in one of the agent's files, and has the agent load it.
@@ -94,10 +110,11 @@ test('the quick start and the common questions can be followed', async (t) => {
   await zendesk.edit(title, { comment: 'May cancel the contract', internal: 'on' });
   await zendesk.edit(title, { comment: 'It takes ten minutes' });
   await zendesk.edit(title, { file: 'export.log' });
-  await zendesk.edit(title, { labels: 'escalate' });
+  await zendesk.edit(title, { priority: 'high', labels: 'escalate' });
   await reader.look(desk);
 
   await reader.look(tab, 'jobs', '#content');
+  await tab.frame(1, 'Choose a job: escalate tickets to developers', '#content h1, .job-card:nth-child(-n+9)');
   await chooseJob(tab, 'Escalate tickets to developers');
   await enterAccount(tab, 'Zendesk', { url: zendesk.url, 'client-id': clientID, secret: clientSecret });
   await reader.look(tab);
@@ -116,6 +133,7 @@ test('the quick start and the common questions can be followed', async (t) => {
   await tab.page.setViewportSize({ width: 1100, height: 1000 }); // so that the bar at the bottom covers nothing
   await reader.look(tab, 'preview', '#content');
   await tab.page.setViewportSize({ width: 1100, height: 840 });
+  await tab.frame(2, 'Preview your own ticket before anything is copied', previewParts);
   await tab.open(tab.button('Start syncing'));
   const syncPage = new URL(tab.page.url()).pathname;
 
@@ -126,14 +144,21 @@ test('the quick start and the common questions can be followed', async (t) => {
   });
   assert.doesNotMatch(await jira.json(), /May cancel|Reset my password/);
   await zendesk.await('Escalated to Jira');
+  await tab.goto(syncPage);
+  await tab.open(tab.link(title));
+  await tab.see('Open OPS-1');
+  await tab.frame(3, 'Start the sync, and the ticket becomes a Jira issue', '#content > :is(header, table)');
   await jira.edit(title, { comment: 'Fixed in 2.1', status: 'Done' });
   for (const text of ['Fixed in 2.1', 'is now Done']) await zendesk.await(text);
+  await jira.frame(4, 'A developer answers in Jira, and marks the issue Done', title, 1);
+  await zendesk.frame(5, 'Support sees the answer and the status in Zendesk', title, 2);
   await zendesk.open(title);
   await reader.look(desk, 'ticket', 'blockquote');
 
   await tab.goto(syncPage);
   await tab.see('1 ticket in sync');
   await reader.look(tab, 'sync', '#content');
+  await tab.frame(6, 'The console shows what has synced', '#content');
 
   await t.test('the questions have answers', async () => {
     const apply = async () => {

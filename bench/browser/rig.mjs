@@ -274,6 +274,22 @@ export async function connect(tab, product, account) {
   return picker;
 }
 
+// The heading of the setup's preview, and its comparison.
+export const previewParts = '#last-step > :is(.page-head, .copy-preview)';
+
+const picturePath = (name) => path.join(process.env.SCREENSHOTS, 'images', `${name}.png`);
+
+const frameHTML = (number, caption, image) => `<!doctype html>
+<style>
+  body { margin: 0; background: #f6f7f9; font: 600 20px system-ui, sans-serif }
+  header { display: flex; align-items: center; gap: 14px; height: 52px; padding: 0 20px; background: #191c26; color: #fff }
+  b { width: 30px; border-radius: 50%; background: #3d4fd6; font-size: 16px; line-height: 30px; text-align: center }
+  small { margin-left: auto; color: #c5cad6; font-size: 15px; font-weight: 400 }
+  img { display: block; max-width: 960px; max-height: 576px; margin: 6px auto 0 }
+</style>
+<header><b>${number}</b>${caption}<small>Zendesk and Jira are simulators</small></header>
+<img src="data:image/png;base64,${image.toString('base64')}">`;
+
 // Tab is one user's browser tab. Its methods reach each control with the Tab key.
 class Tab {
   // Patterns of console errors that the test causes on purpose, such as /403/.
@@ -392,8 +408,37 @@ class Tab {
 
   // picture saves a picture for docs/images, of the elements that parts selects or else of the window.
   async picture(name, parts) {
-    const { page } = this;
+    if (process.env.SCREENSHOTS) await this.#capture(parts, { path: picturePath(name) });
+  }
+
+  // previewPicture saves a picture of the setup's preview, 1000 px wide.
+  async previewPicture(name) {
+    if (process.env.SCREENSHOTS) await this.#captureAtWidth(1300, previewParts, { path: picturePath(name) });
+  }
+
+  // frame saves a frame of the README's animation: a caption above the elements that parts selects, which shrink if they do not fit.
+  // width is that of the window. The default makes the console's content fill the frame.
+  async frame(number, caption, parts, width = 1240) {
     if (!process.env.SCREENSHOTS) return;
+    const image = await this.#captureAtWidth(width, parts);
+    const page = await this.page.context().browser().newPage({ viewport: { width: 960, height: 640 } });
+    await page.setContent(frameHTML(number, caption, image));
+    await page.screenshot({ path: picturePath(`frames/${number}`) });
+    await page.close();
+  }
+
+  // captureAtWidth is like capture, in a window so high that a bar at its bottom covers nothing.
+  async #captureAtWidth(width, parts, options) {
+    const size = this.page.viewportSize();
+    await this.page.setViewportSize({ width, height: 1600 });
+    const image = await this.#capture(parts, options);
+    await this.page.setViewportSize(size);
+    return image;
+  }
+
+  // capture returns a PNG of the elements that parts selects, or else of the window. options are those of Playwright's screenshot.
+  async #capture(parts, options) {
+    const { page } = this;
     await page.evaluate(() => document.activeElement.blur());
     if (parts) await page.evaluate(() => scrollTo(0, 0));
     const clip = parts && await page.locator(parts).evaluateAll((all) => {
@@ -402,7 +447,7 @@ class Tab {
       const x = edge(Math.min, 'left') - margin, y = edge(Math.min, 'top') - margin;
       return { x, y, width: edge(Math.max, 'right') + margin - x, height: edge(Math.max, 'bottom') + margin - y };
     });
-    await page.screenshot({ path: path.join(process.env.SCREENSHOTS, 'images', `${name}.png`), fullPage: !!parts, clip });
+    return page.screenshot({ ...options, fullPage: !!parts, clip });
   }
 
   // inspect checks the screen, wide in light colors and narrow in dark ones: no serious or critical finding of

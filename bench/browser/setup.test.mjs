@@ -131,11 +131,14 @@ test('a partner joins in 1 command and 3 screens', async (t) => {
   const systems = await startSystems(t, 'jira', 'servicenow'), { jira, servicenow } = systems.accounts;
   await systems.write('servicenow', { title: 'Private' });
   const inviter = await startUp(t, '--site', 'acme'), acme = await inviter.openLink();
-  const example = await systems.write('jira', { title: 'Scanner hums', description: 'Since Monday.' });
+  const title = 'Barcode scanner keeps going offline';
+  const example = await systems.write('jira', { title, description: 'The scanner at dock 4 has dropped its connection every few minutes since Monday.', priority: 'High' });
   await systems.write('jira', { key: example, comment: 'We have ordered a new one.' });
+  await systems.write('jira', { key: example, note: 'Check the warranty before we pay for this.' });
   await sendToPartner(acme, jira, 'Globex');
   for (const text of ['exactly what globex will get', 'We have ordered a new one.', 'only an example']) await acme.see(text);
   await acme.inspect('setup-3-partner');
+  await acme.previewPicture('jobs/partner');
   await acme.open(acme.button('Start and invite globex'));
   await acme.type(acme.field('Public address'), '127.0.0.1');
   await acme.open(acme.button('Create the code'));
@@ -156,7 +159,7 @@ test('a partner joins in 1 command and 3 screens', async (t) => {
 
   await systems.write('jira', { title: 'Printer jams', labels: 'escalate' });
   await systems.awaitTitle('servicenow', 'Printer jams');
-  assert.deepEqual(await systems.titles('jira'), ['Scanner hums', 'Printer jams']);
+  assert.deepEqual(await systems.titles('jira'), [title, 'Printer jams']);
   assert.deepEqual(await systems.titles('servicenow'), ['Private', 'Printer jams']);
   assert.ok(!(inviter.output + partner.output).includes(code), 'a log contains the code');
 });
