@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -41,6 +42,9 @@ func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string
 	}
 	// An empty result means that the command has succeeded and has changed something.
 	if rec != nil && out.Result == (effect.CommandResult{}) {
+		if err := dropLeftoverEntries(t, system, rec.Key); err != nil {
+			return out, err
+		}
 		if err := pipeline.IngestRecord(t, system, rec, plan.ReadInfo{ClockAhead: ahead}); err != nil {
 			return out, err
 		}
@@ -52,4 +56,14 @@ func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string
 	}
 	out.Ops = t.CollectedOps()
 	return out, t.Err()
+}
+
+// dropLeftoverEntries deletes all entry links that remain from an earlier link of the shared record to which key is linked now.
+// The agent does that in steps of their own before it compares the two records, whereas a dry run has only one step.
+func dropLeftoverEntries(t *txn.Txn, system string, key connectors.Key) error {
+	id, more, err := t.RecordByKey(system, key)
+	for more && err == nil {
+		more, err = shadow.DropLeftoverEntries(t.Tx, system, id)
+	}
+	return err
 }

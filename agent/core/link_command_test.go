@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
@@ -304,6 +305,47 @@ func TestCommentDeletedWhileUnlinkedIsDeletedOnRelink(t *testing.T) {
 				t.Errorf("holds %v", acme.holds())
 			}
 		})
+	}
+}
+
+// An administrator replaces a duplicate copy with the ticket that the team really works on.
+func TestLinkToAnotherRecordCopiesTheEarlierComments(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, a, duplicate := newSharedTicket(t, nil)
+	acme.comment(a, "it smokes")
+	globex.comment(duplicate, "we are on it")
+	id := globex.recordOf(duplicate)
+	globex.unlink(id, duplicate)
+	right := globex.createRecord("", "the right one")
+	globex.link(id, right)
+	w.runUntilIdle()
+	globex.wantEntries(right, comments, "it smokes", "we are on it")
+	acme.wantEntries(a, comments, "it smokes", "we are on it")
+
+	// The first record has its comments already, if the administrator goes back to it.
+	globex.unlink(id, right)
+	globex.link(id, duplicate)
+	w.runUntilIdle()
+	globex.wantEntries(duplicate, comments, "it smokes", "we are on it")
+	acme.wantEntries(a, comments, "it smokes", "we are on it")
+}
+
+func TestPreviewOfALinkAfterAnUnlinkShowsWhatChanges(t *testing.T) {
+	t.Parallel()
+	w, acme, _, a, _ := newSharedTicket(t, nil)
+	id := acme.recordOf(a)
+	acme.unlink(id, a)
+	w.runUntilIdle()
+	other := acme.createRecord("", "the right one")
+	rec, _ := acme.sys.Get(other)
+	var preview core.DryRunResult
+	w.must(acme.store.View(func(tx store.Tx) (err error) {
+		link := event.LinkCommand{NowMillis: acme.clock(), System: "desk", Record: id, Key: other}
+		preview, err = core.DryRunCommand(tx, acme.cfg, link, "desk", &rec, 0)
+		return err
+	}))
+	if !slices.ContainsFunc(preview.Ops, func(op crdt.Op) bool { return op.Key.Field == "title" }) {
+		t.Errorf("the preview has %d ops and %d writes, and does not show that the title is replaced", len(preview.Ops), len(preview.Writes))
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // This file finds the comments, worklogs and files that users have added to a linked record, and shares them. It starts at
@@ -83,7 +84,7 @@ func (l *collectionCtx) originalLink(c *connectors.Entry, child crdt.RecordID) s
 // about each file, and fills in the known hashes.
 func loadCollection(p *Planner, rule model.CollectionRule) *collectionCtx {
 	entryLinks := p.Links.In(rule.Collection())
-	l := newCollection(rule, p.Rec.Children[rule.Collection()], entryLinks)
+	l := newCollection(rule, observedEntries(p, rule.Collection()), entryLinks)
 	if l.foreign = foreignEntries(p, l); rule.Collection() != connectors.Attachments {
 		return l
 	}
@@ -94,6 +95,19 @@ func loadCollection(p *Planner, rule model.CollectionRule) *collectionCtx {
 	fillFileSums(p, l.observed)
 	l.withheld = trackFileComments(p)
 	return l
+}
+
+// observedEntries returns one collection of the record that was just read. The copies that an earlier sync has added count as
+// entries of the agent's account, even if that sync used another account. Otherwise they would be sent back as users' entries.
+func observedEntries(p *Planner, collection connectors.Collection) []connectors.Entry {
+	observed := p.Rec.Children[collection]
+	if len(p.Former.Copies) == 0 {
+		return observed
+	}
+	return lists.Map(observed, func(c connectors.Entry) connectors.Entry {
+		c.Author.Self = c.Author.Self || p.Former.HasCopy(collection, c.Key)
+		return c
+	})
 }
 
 // Capture emits ops for the entries that users added, changed or deleted in a record's child collections. in is the record's open

@@ -85,8 +85,7 @@ func isOutdatedFormerCopy(p *Planner, l *collectionCtx, c *connectors.Entry, e *
 	if len(p.Former.Copies) == 0 || l.collection != connectors.Comments {
 		return false
 	}
-	link := shadow.EntryLink{Key: c.Key, OriginalMillis: e.atMillis, SharedDigest: e.digest()}
-	return link.HadOtherContent(p.Former.Copies)
+	return p.Former.HadOtherContent(&shadow.EntryLink{Collection: l.collection, Key: c.Key, OriginalMillis: e.atMillis, SharedDigest: e.digest()})
 }
 
 // wordsOf returns the runs of letters and digits in text, separated by single spaces.

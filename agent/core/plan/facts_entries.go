@@ -13,7 +13,7 @@ import (
 type EntryFacts struct {
 	// Links says which local entry is which child.
 	Links shadow.Entries
-	// Former is the link that the record had in an earlier sync. That sync has ended. The link lists the comments that were
+	// Former is the link that the record had in an earlier sync. That sync has ended. The link lists the entries that were
 	// copied then, so that they are not copied again.
 	Former shadow.Former
 	// Children lists the shared entries by their parent. The parents are the record itself, the record that it follows (if it

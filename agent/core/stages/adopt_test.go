@@ -127,8 +127,12 @@ func TestEntriesOfAnAdoptedRecord(t *testing.T) {
 	}
 	outdated := func(s *facts) {
 		s.Rec.Comments()[0].Body = "Bob: helo"
-		link := shadow.EntryLink{Key: "e1", OriginalMillis: ended.UnixMilli(), SharedDigest: "of the typo"}
-		s.Entries.Former.Copies = []uint64{link.Fingerprint()}
+		s.Entries.Former.AddCopy(&shadow.EntryLink{Collection: connectors.Comments, Key: "e1", OriginalMillis: ended.UnixMilli(), SharedDigest: "of the typo"})
+	}
+	// The agent has changed to another account since it added the comment.
+	ofOldAccount := func(s *facts) {
+		local(ended, false)(s)
+		s.Entries.Former.AddCopy(&shadow.EntryLink{Collection: connectors.Comments, Key: "e1"})
 	}
 	const sent = "emit entry=Bob: hello; emit ticket.comments live"
 	scenarios{
@@ -136,6 +140,8 @@ func TestEntriesOfAnAdoptedRecord(t *testing.T) {
 		{"a copy whose original has not arrived", given{adopted, local(ended, true)}, ""},
 		{"a later comment of the agent's account", given{adopted, local(ended.Add(time.Minute), true)}, sent},
 		{"a copy with another byline", given{adopted, local(ended, true), remote(ended)}, ""},
+		{"an old account's copy whose original has not arrived", given{adopted, ofOldAccount}, ""},
+		{"an old account's copy", given{adopted, ofOldAccount, remote(ended)}, ""},
 		{"its original was edited in between", given{adopted, local(ended, true), outdated, remote(ended)}, "add entry Correction of an earlier comment: hello"},
 		{"another comment does not replace it", given{adopted, local(ended, true), outdated, remote(ended.Add(time.Second))}, "add entry hello"},
 		{"a later comment with the same words", given{adopted, local(ended, true), remote(ended.Add(time.Minute))}, "add entry hello"},

@@ -142,29 +142,32 @@ func (r *retirement) keepLink(tx store.Tx, key connectors.Key, systemsOf map[uin
 	if err := r.keepTrace(tx, sh, f.Copy); err != nil {
 		return err
 	}
-	if err := r.addComments(tx, sh.ID, &f); err != nil {
+	if err := r.addEntries(tx, sh.ID, &f); err != nil {
 		return err
 	}
 	return PutFormer(tx, r.system, key, f)
 }
 
-// addComments sets f.Originals and f.Copies.
-func (r *retirement) addComments(tx store.Tx, id crdt.RecordID, f *shadow.Former) error {
-	comments, err := shadow.EntryLinks(tx, r.system, id, connectors.Comments)
-	if err != nil {
-		return err
-	}
+// addEntries sets f.Originals and f.Copies.
+func (r *retirement) addEntries(tx store.Tx, id crdt.RecordID, f *shadow.Former) error {
 	f.Originals = map[string]int64{}
-	for _, c := range comments {
-		switch {
-		case c.OriginalMillis == 0, c.Superseded, c.Gone:
-		case c.CreatedHere:
-			f.Originals[c.Key] = c.OriginalMillis
-		default:
-			f.Copies = append(f.Copies, c.Fingerprint())
+	for _, collection := range connectors.StandardCollections() {
+		links, err := shadow.EntryLinks(tx, r.system, id, collection)
+		if err != nil {
+			return err
+		}
+		for _, e := range links {
+			switch {
+			case e.Gone:
+			case e.Superseded: // a correction follows it, so it must not count as outdated
+				f.AddCopy(&shadow.EntryLink{Collection: collection, Key: e.Key})
+			case !e.CreatedHere:
+				f.AddCopy(&e)
+			case collection == connectors.Comments && e.OriginalMillis != 0:
+				f.Originals[e.Key] = e.OriginalMillis
+			}
 		}
 	}
-	slices.Sort(f.Copies)
 	return nil
 }
 

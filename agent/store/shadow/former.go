@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -94,8 +93,8 @@ type Former struct {
 	// CutoffMillis is the time up to which another tool had synced the entries, or 0. EndedMillis is the time up to which the agent's
 	// account may have added copies of entries.
 	CutoffMillis, EndedMillis int64
-	// Copies has the result of [EntryLink.Fingerprint] for each copy of a comment, sorted.
-	Copies []uint64
+	// Copies has a fingerprint of each comment, worklog and file that the agent has added as a copy. See [Former.AddCopy].
+	Copies map[string]uint64
 	// Originals has EntryLink.OriginalMillis for each comment that was sent from here, by its local key.
 	Originals map[string]int64
 }
@@ -109,16 +108,30 @@ func (f *Former) Continues(manual bool) bool {
 // contentBits are too few to confirm a guess at the text of an erased pact.
 const contentBits = 16
 
-// Fingerprint returns a hash of a copy's key and its original's time. Only the lowest contentBits change with the original's text.
-func (e *EntryLink) Fingerprint() uint64 {
+// fingerprint returns a hash of a copy's key and its original's time. Only the lowest contentBits change with the original's text.
+func (e *EntryLink) fingerprint() uint64 {
 	pair, content := sha256.Sum256(fmt.Appendf(nil, "%q %d", e.Key, e.OriginalMillis)), sha256.Sum256([]byte(e.Key+e.SharedDigest))
 	return binary.BigEndian.Uint64(pair[:])<<contentBits | uint64(binary.BigEndian.Uint16(content[:]))
 }
 
-// HadOtherContent reports whether one of the fingerprints is that of e with another SharedDigest.
-func (e *EntryLink) HadOtherContent(fingerprints []uint64) bool {
-	own := e.Fingerprint()
-	return slices.ContainsFunc(fingerprints, func(f uint64) bool { return f != own && f>>contentBits == own>>contentBits })
+// AddCopy notes that the agent has added the local entry of e.
+func (f *Former) AddCopy(e *EntryLink) {
+	if f.Copies == nil {
+		f.Copies = map[string]uint64{}
+	}
+	f.Copies[entryPath(e.Collection, e.Key)] = e.fingerprint()
+}
+
+// HasCopy reports whether the agent has added the local entry with this key.
+func (f *Former) HasCopy(collection connectors.Collection, key string) bool {
+	_, ok := f.Copies[entryPath(collection, key)]
+	return ok
+}
+
+// HadOtherContent reports whether the agent has added the local entry of e for the same original, but with another SharedDigest.
+func (f *Former) HadOtherContent(e *EntryLink) bool {
+	then, now := f.Copies[entryPath(e.Collection, e.Key)], e.fingerprint()
+	return then != now && then>>contentBits == now>>contentBits
 }
 
 // FormerState is the state in which a [Former] link has ended.
@@ -139,7 +152,10 @@ var formerLinks = table.Convert(table.Links, encodeFormer, decodeFormer)
 func encodeFormer(f Former) *agentv1.Link {
 	return &agentv1.Link{Former: &agentv1.FormerLink{
 		Record: f.Record[:], State: uint32(f.State), Copy: f.Copy, Requested: f.Requested, Exempt: f.Exempt, Follows: f.Follows,
-		CreatedMillis: f.Created, CutoffMillis: f.CutoffMillis, EndedMillis: f.EndedMillis, Copies: f.Copies,
+		CreatedMillis: f.Created, CutoffMillis: f.CutoffMillis, EndedMillis: f.EndedMillis,
+		Copies: lists.Map(lists.SortedKeys(f.Copies), func(path string) *agentv1.FormerCopy {
+			return &agentv1.FormerCopy{EntryPath: path, Fingerprint: f.Copies[path]}
+		}),
 		Originals: lists.Map(lists.SortedKeys(f.Originals), func(key string) *agentv1.FormerOriginal {
 			return &agentv1.FormerOriginal{Key: key, AtMillis: f.Originals[key]}
 		}),
@@ -147,14 +163,17 @@ func encodeFormer(f Former) *agentv1.Link {
 }
 
 func decodeFormer(d *table.Decoder, row *agentv1.Link) Former {
-	m, originals := row.GetFormer(), map[string]int64{}
+	m, copies, originals := row.GetFormer(), map[string]uint64{}, map[string]int64{}
+	for _, c := range m.GetCopies() {
+		copies[c.EntryPath] = c.Fingerprint
+	}
 	for _, o := range m.GetOriginals() {
 		originals[o.Key] = o.AtMillis
 	}
 	return Former{
 		Record: d.ID(m.GetRecord()), State: FormerState(m.GetState()), Copy: m.GetCopy(), Requested: m.GetRequested(),
 		Exempt: m.GetExempt(), Follows: m.GetFollows(),
-		Created: m.GetCreatedMillis(), CutoffMillis: m.GetCutoffMillis(), EndedMillis: m.GetEndedMillis(), Copies: m.GetCopies(), Originals: originals,
+		Created: m.GetCreatedMillis(), CutoffMillis: m.GetCutoffMillis(), EndedMillis: m.GetEndedMillis(), Copies: copies, Originals: originals,
 	}
 }
 

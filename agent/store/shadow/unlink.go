@@ -9,13 +9,13 @@ import (
 )
 
 // dropMax limits the entry links deleted at once, to fit in one transaction.
-const dropMax = 1024
+const dropMax = 512
 
 // Unlink removes r's link and entry links; the caller deletes its shadow. The mapping from child records to entries stays,
 // so that they are not created again. If r has many entry links, the rest are left for
 // DropLeftoverEntries.
 func Unlink(tx store.Tx, system string, r *Record) error {
-	if err := dropEntryLinks(tx, system, r.ID); err != nil {
+	if err := dropEntryLinks(tx, system, r.ID, ""); err != nil {
 		return err
 	}
 	return dropLink(tx, system, r)
@@ -75,24 +75,38 @@ func dropLink(tx store.Tx, system string, r *Record) error {
 // DropLeftoverEntries deletes a batch of leftover entry links and reports whether there were any.
 // The child collections of a new link must not be compared until none remain.
 func DropLeftoverEntries(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
-	if left, err := table.LeftoverEntries.At(system, table.ID(id)).Remove(tx); err != nil || !left {
+	row := table.LeftoverEntries.At(system, table.ID(id))
+	owner, left, err := row.Get(tx)
+	if err != nil || !left {
 		return false, err
 	}
-	return true, dropEntryLinks(tx, system, id)
+	if err := row.Delete(tx); err != nil {
+		return false, err
+	}
+	return true, dropEntryLinks(tx, system, id, owner.Key)
 }
 
-func dropEntryLinks(tx store.Tx, system string, id crdt.RecordID) error {
+// dropEntryLinks deletes a batch of a record's entry links, and marks the rest as left over.
+//
+// replaced is the local key that the links belong to, if an operator has unlinked that record and another has taken its place.
+// The other record lacks the earlier entries, so their child records are then unmapped too, and get new copies.
+func dropEntryLinks(tx store.Tx, system string, id crdt.RecordID, replaced string) error {
 	n := 0
-	err := entryLinks.Range(system, table.ID(id)).Keys(tx, func(key table.Key) error {
+	err := entryLinks.Range(system, table.ID(id)).Scan(tx, func(key table.Key, e EntryLink) error {
 		if n++; n > dropMax {
 			return store.ErrStop
+		}
+		if replaced != "" {
+			if err := ForgetCopies(tx, system, []crdt.RecordID{e.Child}); err != nil {
+				return err
+			}
 		}
 		return tx.Delete(key)
 	})
 	if err != nil || n <= dropMax {
 		return err
 	}
-	return table.LeftoverEntries.At(system, table.ID(id)).Put(tx, nil)
+	return table.LeftoverEntries.At(system, table.ID(id)).Put(tx, &agentv1.LeftoverEntries{Key: replaced})
 }
 
 // MarkUnlinked stores that a local record was explicitly unlinked from the shared record id, and

@@ -1668,7 +1668,7 @@ type FormerLink struct {
 	CreatedMillis int64                  `protobuf:"varint,6,opt,name=created_millis,json=createdMillis" json:"created_millis,omitempty"`
 	CutoffMillis  int64                  `protobuf:"varint,7,opt,name=cutoff_millis,json=cutoffMillis" json:"cutoff_millis,omitempty"`
 	EndedMillis   int64                  `protobuf:"varint,8,opt,name=ended_millis,json=endedMillis" json:"ended_millis,omitempty"`
-	Copies        []uint64               `protobuf:"fixed64,9,rep,packed,name=copies" json:"copies,omitempty"`
+	Copies        []*FormerCopy          `protobuf:"bytes,9,rep,name=copies" json:"copies,omitempty"`        // sorted by path
 	Originals     []*FormerOriginal      `protobuf:"bytes,10,rep,name=originals" json:"originals,omitempty"` // sorted by key
 	Requested     bool                   `protobuf:"varint,11,opt,name=requested" json:"requested,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1761,7 +1761,7 @@ func (x *FormerLink) GetEndedMillis() int64 {
 	return 0
 }
 
-func (x *FormerLink) GetCopies() []uint64 {
+func (x *FormerLink) GetCopies() []*FormerCopy {
 	if x != nil {
 		return x.Copies
 	}
@@ -1782,6 +1782,59 @@ func (x *FormerLink) GetRequested() bool {
 	return false
 }
 
+// FormerCopy is an entry that an earlier sync has added.
+type FormerCopy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EntryPath     string                 `protobuf:"bytes,1,opt,name=entry_path,json=entryPath" json:"entry_path,omitempty"`
+	Fingerprint   uint64                 `protobuf:"fixed64,2,opt,name=fingerprint" json:"fingerprint,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerCopy) Reset() {
+	*x = FormerCopy{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerCopy) ProtoMessage() {}
+
+func (x *FormerCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerCopy.ProtoReflect.Descriptor instead.
+func (*FormerCopy) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *FormerCopy) GetEntryPath() string {
+	if x != nil {
+		return x.EntryPath
+	}
+	return ""
+}
+
+func (x *FormerCopy) GetFingerprint() uint64 {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return 0
+}
+
 // FormerOriginal is a comment that an earlier sync has sent.
 type FormerOriginal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1793,7 +1846,7 @@ type FormerOriginal struct {
 
 func (x *FormerOriginal) Reset() {
 	*x = FormerOriginal{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1858,7 @@ func (x *FormerOriginal) String() string {
 func (*FormerOriginal) ProtoMessage() {}
 
 func (x *FormerOriginal) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1871,7 @@ func (x *FormerOriginal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerOriginal.ProtoReflect.Descriptor instead.
 func (*FormerOriginal) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FormerOriginal) GetKey() string {
@@ -1849,7 +1902,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1914,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +1927,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -1923,7 +1976,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1935,7 +1988,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1948,7 +2001,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -2024,7 +2077,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2036,7 +2089,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2049,7 +2102,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -2069,7 +2122,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2081,7 +2134,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2094,7 +2147,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -2114,7 +2167,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2126,7 +2179,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2139,7 +2192,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -2161,7 +2214,7 @@ type JournalPage struct {
 
 func (x *JournalPage) Reset() {
 	*x = JournalPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2173,7 +2226,7 @@ func (x *JournalPage) String() string {
 func (*JournalPage) ProtoMessage() {}
 
 func (x *JournalPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2186,7 +2239,7 @@ func (x *JournalPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
 func (*JournalPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JournalPage) GetAtMillis() int64 {
@@ -2224,7 +2277,7 @@ type JournalLines struct {
 
 func (x *JournalLines) Reset() {
 	*x = JournalLines{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2236,7 +2289,7 @@ func (x *JournalLines) String() string {
 func (*JournalLines) ProtoMessage() {}
 
 func (x *JournalLines) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2249,7 +2302,7 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
 func (*JournalLines) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JournalLines) GetTemplates() []*JournalTemplate {
@@ -2277,7 +2330,7 @@ type JournalIndex struct {
 
 func (x *JournalIndex) Reset() {
 	*x = JournalIndex{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2289,7 +2342,7 @@ func (x *JournalIndex) String() string {
 func (*JournalIndex) ProtoMessage() {}
 
 func (x *JournalIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2302,7 +2355,7 @@ func (x *JournalIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalIndex.ProtoReflect.Descriptor instead.
 func (*JournalIndex) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JournalIndex) GetHashes() []uint32 {
@@ -2330,7 +2383,7 @@ type JournalPart struct {
 
 func (x *JournalPart) Reset() {
 	*x = JournalPart{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2342,7 +2395,7 @@ func (x *JournalPart) String() string {
 func (*JournalPart) ProtoMessage() {}
 
 func (x *JournalPart) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2355,7 +2408,7 @@ func (x *JournalPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
 func (*JournalPart) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JournalPart) GetBytes() int64 {
@@ -2385,7 +2438,7 @@ type JournalState struct {
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2450,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2463,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2460,7 +2513,7 @@ type JournalTemplate struct {
 
 func (x *JournalTemplate) Reset() {
 	*x = JournalTemplate{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2472,7 +2525,7 @@ func (x *JournalTemplate) String() string {
 func (*JournalTemplate) ProtoMessage() {}
 
 func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2485,7 +2538,7 @@ func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalTemplate.ProtoReflect.Descriptor instead.
 func (*JournalTemplate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *JournalTemplate) GetKind() string {
@@ -2575,7 +2628,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2587,7 +2640,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2600,7 +2653,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2672,7 +2725,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2684,7 +2737,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2697,7 +2750,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2724,7 +2777,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +2789,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +2802,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2772,7 +2825,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +2837,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +2850,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2844,7 +2897,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +2909,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2922,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{38}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2934,7 +2987,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2946,7 +2999,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2959,7 +3012,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{39}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -3001,7 +3054,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3013,7 +3066,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3062,7 +3115,7 @@ type OutboxPage_Exception struct {
 
 func (x *OutboxPage_Exception) Reset() {
 	*x = OutboxPage_Exception{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3074,7 +3127,7 @@ func (x *OutboxPage_Exception) String() string {
 func (*OutboxPage_Exception) ProtoMessage() {}
 
 func (x *OutboxPage_Exception) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3265,7 +3318,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\apact_id\x18\x04 \x01(\tR\x06pactId\x12\x1a\n" +
 	"\bpartners\x18\x05 \x03(\tR\bpartners\x12\x12\n" +
 	"\x04role\x18\x06 \x01(\tR\x04role\x12\x17\n" +
-	"\apass_to\x18\a \x03(\tR\x06passTo\"\xe5\x02\n" +
+	"\apass_to\x18\a \x03(\tR\x06passTo\"\x83\x03\n" +
 	"\n" +
 	"FormerLink\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x14\n" +
@@ -3275,11 +3328,16 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\afollows\x18\x05 \x01(\tR\afollows\x12%\n" +
 	"\x0ecreated_millis\x18\x06 \x01(\x03R\rcreatedMillis\x12#\n" +
 	"\rcutoff_millis\x18\a \x01(\x03R\fcutoffMillis\x12!\n" +
-	"\fended_millis\x18\b \x01(\x03R\vendedMillis\x12\x16\n" +
-	"\x06copies\x18\t \x03(\x06R\x06copies\x12>\n" +
+	"\fended_millis\x18\b \x01(\x03R\vendedMillis\x124\n" +
+	"\x06copies\x18\t \x03(\v2\x1c.entente.agent.v1.FormerCopyR\x06copies\x12>\n" +
 	"\toriginals\x18\n" +
 	" \x03(\v2 .entente.agent.v1.FormerOriginalR\toriginals\x12\x1c\n" +
-	"\trequested\x18\v \x01(\bR\trequested\"?\n" +
+	"\trequested\x18\v \x01(\bR\trequested\"M\n" +
+	"\n" +
+	"FormerCopy\x12\x1d\n" +
+	"\n" +
+	"entry_path\x18\x01 \x01(\tR\tentryPath\x12 \n" +
+	"\vfingerprint\x18\x02 \x01(\x06R\vfingerprint\"?\n" +
 	"\x0eFormerOriginal\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1b\n" +
 	"\tat_millis\x18\x02 \x01(\x03R\batMillis\"g\n" +
@@ -3382,7 +3440,7 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),                 // 0: entente.agent.v1.Feed
 	(*Buckets)(nil),              // 1: entente.agent.v1.Buckets
@@ -3406,68 +3464,70 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*OriginTrace)(nil),          // 19: entente.agent.v1.OriginTrace
 	(*OriginSource)(nil),         // 20: entente.agent.v1.OriginSource
 	(*FormerLink)(nil),           // 21: entente.agent.v1.FormerLink
-	(*FormerOriginal)(nil),       // 22: entente.agent.v1.FormerOriginal
-	(*LinkCount)(nil),            // 23: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),            // 24: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),            // 25: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil),      // 26: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),       // 27: entente.agent.v1.UnlinkedRecord
-	(*JournalPage)(nil),          // 28: entente.agent.v1.JournalPage
-	(*JournalLines)(nil),         // 29: entente.agent.v1.JournalLines
-	(*JournalIndex)(nil),         // 30: entente.agent.v1.JournalIndex
-	(*JournalPart)(nil),          // 31: entente.agent.v1.JournalPart
-	(*JournalState)(nil),         // 32: entente.agent.v1.JournalState
-	(*JournalTemplate)(nil),      // 33: entente.agent.v1.JournalTemplate
-	(*BindingVersion)(nil),       // 34: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),        // 35: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),           // 36: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),          // 37: entente.agent.v1.BoundSystem
-	(*Undo)(nil),                 // 38: entente.agent.v1.Undo
-	(*UndoItem)(nil),             // 39: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),           // 40: entente.agent.v1.Usage.Site
-	(*OutboxPage_Exception)(nil), // 41: entente.agent.v1.OutboxPage.Exception
-	(*Position)(nil),             // 42: entente.agent.v1.Position
-	(*OpID)(nil),                 // 43: entente.agent.v1.OpID
-	(*LocalValue)(nil),           // 44: entente.agent.v1.LocalValue
-	(*Base)(nil),                 // 45: entente.agent.v1.Base
+	(*FormerCopy)(nil),           // 22: entente.agent.v1.FormerCopy
+	(*FormerOriginal)(nil),       // 23: entente.agent.v1.FormerOriginal
+	(*LinkCount)(nil),            // 24: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),            // 25: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),            // 26: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil),      // 27: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),       // 28: entente.agent.v1.UnlinkedRecord
+	(*JournalPage)(nil),          // 29: entente.agent.v1.JournalPage
+	(*JournalLines)(nil),         // 30: entente.agent.v1.JournalLines
+	(*JournalIndex)(nil),         // 31: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),          // 32: entente.agent.v1.JournalPart
+	(*JournalState)(nil),         // 33: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil),      // 34: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),       // 35: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),        // 36: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),           // 37: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),          // 38: entente.agent.v1.BoundSystem
+	(*Undo)(nil),                 // 39: entente.agent.v1.Undo
+	(*UndoItem)(nil),             // 40: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),           // 41: entente.agent.v1.Usage.Site
+	(*OutboxPage_Exception)(nil), // 42: entente.agent.v1.OutboxPage.Exception
+	(*Position)(nil),             // 43: entente.agent.v1.Position
+	(*OpID)(nil),                 // 44: entente.agent.v1.OpID
+	(*LocalValue)(nil),           // 45: entente.agent.v1.LocalValue
+	(*Base)(nil),                 // 46: entente.agent.v1.Base
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	42, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	43, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	5,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
 	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
-	40, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	41, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
 	1,  // 6: entente.agent.v1.Echo.buckets:type_name -> entente.agent.v1.Buckets
 	3,  // 7: entente.agent.v1.Echo.usage:type_name -> entente.agent.v1.Usage
-	42, // 8: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
-	43, // 9: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	43, // 10: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
-	43, // 11: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
-	41, // 12: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
+	43, // 8: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
+	44, // 9: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	44, // 10: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	44, // 11: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
+	42, // 12: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
 	15, // 13: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
 	16, // 14: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
-	44, // 15: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
-	43, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	45, // 15: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
+	44, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
 	21, // 17: entente.agent.v1.Link.former:type_name -> entente.agent.v1.FormerLink
 	18, // 18: entente.agent.v1.Link.origin:type_name -> entente.agent.v1.RecordOrigin
 	19, // 19: entente.agent.v1.RecordOrigin.traces:type_name -> entente.agent.v1.OriginTrace
 	20, // 20: entente.agent.v1.OriginTrace.source:type_name -> entente.agent.v1.OriginSource
-	22, // 21: entente.agent.v1.FormerLink.originals:type_name -> entente.agent.v1.FormerOriginal
-	33, // 22: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
-	43, // 23: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
-	43, // 24: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
-	20, // 25: entente.agent.v1.BoundSystem.source:type_name -> entente.agent.v1.OriginSource
-	39, // 26: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	43, // 27: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	43, // 28: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	43, // 29: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
-	45, // 30: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	22, // 21: entente.agent.v1.FormerLink.copies:type_name -> entente.agent.v1.FormerCopy
+	23, // 22: entente.agent.v1.FormerLink.originals:type_name -> entente.agent.v1.FormerOriginal
+	34, // 23: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
+	44, // 24: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	44, // 25: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	20, // 26: entente.agent.v1.BoundSystem.source:type_name -> entente.agent.v1.OriginSource
+	40, // 27: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	44, // 28: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	44, // 29: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	44, // 30: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
+	46, // 31: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
@@ -3482,7 +3542,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
