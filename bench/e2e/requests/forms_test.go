@@ -295,7 +295,7 @@ func receivingForms(f *forms) {
 				routes.pick("Project", textOf(option)).save("Review changes")
 			}
 		}
-		team.await("in 2 projects", true)
+		team.await("The same goes for project "+jirasim.StrictProject, true)
 	}, f.inBinding(f.acme, "more-projects"))
 	f.request(19, func() {
 		team.rules("Routes").pick("Route 1: Add a condition", "Priority").pick("Route 1: Condition 1: value", "High").save("Review changes")
