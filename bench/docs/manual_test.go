@@ -1,11 +1,11 @@
 package docs_test
 
 import (
-	"slices"
 	"bytes"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 

@@ -60,7 +60,7 @@ type System struct {
 	// Defaults selects the connector's rate limit and the default of agent.System.AmbiguousWait.
 	Defaults bool
 	// PausedBy and AttestationInterval are as in agent.Config.
-	PausedBy     string
+	PausedBy            string
 	AttestationInterval time.Duration
 	// Wrap, if set, returns the object that the agent uses in place of the connector's.
 	Wrap func(connectors.Object) connectors.Object
