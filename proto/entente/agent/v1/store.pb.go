@@ -1668,9 +1668,9 @@ type FormerLink struct {
 	CreatedMillis int64                  `protobuf:"varint,6,opt,name=created_millis,json=createdMillis" json:"created_millis,omitempty"`
 	CutoffMillis  int64                  `protobuf:"varint,7,opt,name=cutoff_millis,json=cutoffMillis" json:"cutoff_millis,omitempty"`
 	EndedMillis   int64                  `protobuf:"varint,8,opt,name=ended_millis,json=endedMillis" json:"ended_millis,omitempty"`
-	Copies        []*FormerCopy          `protobuf:"bytes,9,rep,name=copies" json:"copies,omitempty"`        // sorted by path
 	Originals     []*FormerOriginal      `protobuf:"bytes,10,rep,name=originals" json:"originals,omitempty"` // sorted by key
 	Requested     bool                   `protobuf:"varint,11,opt,name=requested" json:"requested,omitempty"`
+	Copies        []*FormerCopy          `protobuf:"bytes,12,rep,name=copies" json:"copies,omitempty"` // sorted by path
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1761,13 +1761,6 @@ func (x *FormerLink) GetEndedMillis() int64 {
 	return 0
 }
 
-func (x *FormerLink) GetCopies() []*FormerCopy {
-	if x != nil {
-		return x.Copies
-	}
-	return nil
-}
-
 func (x *FormerLink) GetOriginals() []*FormerOriginal {
 	if x != nil {
 		return x.Originals
@@ -1780,6 +1773,13 @@ func (x *FormerLink) GetRequested() bool {
 		return x.Requested
 	}
 	return false
+}
+
+func (x *FormerLink) GetCopies() []*FormerCopy {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
 }
 
 // FormerCopy is an entry that an earlier sync has added.
@@ -3318,7 +3318,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\apact_id\x18\x04 \x01(\tR\x06pactId\x12\x1a\n" +
 	"\bpartners\x18\x05 \x03(\tR\bpartners\x12\x12\n" +
 	"\x04role\x18\x06 \x01(\tR\x04role\x12\x17\n" +
-	"\apass_to\x18\a \x03(\tR\x06passTo\"\x83\x03\n" +
+	"\apass_to\x18\a \x03(\tR\x06passTo\"\x89\x03\n" +
 	"\n" +
 	"FormerLink\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x14\n" +
@@ -3328,11 +3328,12 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\afollows\x18\x05 \x01(\tR\afollows\x12%\n" +
 	"\x0ecreated_millis\x18\x06 \x01(\x03R\rcreatedMillis\x12#\n" +
 	"\rcutoff_millis\x18\a \x01(\x03R\fcutoffMillis\x12!\n" +
-	"\fended_millis\x18\b \x01(\x03R\vendedMillis\x124\n" +
-	"\x06copies\x18\t \x03(\v2\x1c.entente.agent.v1.FormerCopyR\x06copies\x12>\n" +
+	"\fended_millis\x18\b \x01(\x03R\vendedMillis\x12>\n" +
 	"\toriginals\x18\n" +
 	" \x03(\v2 .entente.agent.v1.FormerOriginalR\toriginals\x12\x1c\n" +
-	"\trequested\x18\v \x01(\bR\trequested\"M\n" +
+	"\trequested\x18\v \x01(\bR\trequested\x124\n" +
+	"\x06copies\x18\f \x03(\v2\x1c.entente.agent.v1.FormerCopyR\x06copiesJ\x04\b\t\x10\n" +
+	"\"M\n" +
 	"\n" +
 	"FormerCopy\x12\x1d\n" +
 	"\n" +
@@ -3512,8 +3513,8 @@ var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	18, // 18: entente.agent.v1.Link.origin:type_name -> entente.agent.v1.RecordOrigin
 	19, // 19: entente.agent.v1.RecordOrigin.traces:type_name -> entente.agent.v1.OriginTrace
 	20, // 20: entente.agent.v1.OriginTrace.source:type_name -> entente.agent.v1.OriginSource
-	22, // 21: entente.agent.v1.FormerLink.copies:type_name -> entente.agent.v1.FormerCopy
-	23, // 22: entente.agent.v1.FormerLink.originals:type_name -> entente.agent.v1.FormerOriginal
+	23, // 21: entente.agent.v1.FormerLink.originals:type_name -> entente.agent.v1.FormerOriginal
+	22, // 22: entente.agent.v1.FormerLink.copies:type_name -> entente.agent.v1.FormerCopy
 	34, // 23: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
 	44, // 24: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
 	44, // 25: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
