@@ -127,7 +127,7 @@ services:
 
   invite:
     <<: *setup
-    command: [pact, invite, globex, --pact=ticket, --socket=/mnt/acme/agent/admin.sock, --save=/var/lib/entente/invitation, --if-needed]
+    command: [sync, invite, globex, --pact=ticket, --socket=/mnt/acme/agent/admin.sock, --save=/var/lib/entente/invitation, --if-needed]
     volumes: ["globex:/var/lib/entente", "acme:/mnt/acme"]
     depends_on:
       acme: {condition: service_healthy}
@@ -135,7 +135,7 @@ services:
 
   accept:
     <<: *setup
-    command: [pact, accept, --file=/var/lib/entente/config/agent.yaml, --code-file=/var/lib/entente/invitation, --yes, --if-needed]
+    command: [sync, accept, --file=/var/lib/entente/config/agent.yaml, --code-file=/var/lib/entente/invitation, --yes, --if-needed]
     volumes: *globex-volumes
     depends_on:
       invite: {condition: service_completed_successfully}

@@ -25,6 +25,8 @@ var (
 	notCommand = regexp.MustCompile(`^ (batch|correlations|entry|file|hub state|identity|invitation reply|ledger|natural key|pages|pair|recovery key|seal|set element|sslmode|successor|v|value|webhook relay)$`)
 	// suggestion matches the name in a call of Session.CommandLine.
 	suggestion = regexp.MustCompile(`CommandLine\("([a-z -]+)"`)
+	// containerCommand matches the words with which a container of the Compose file or of a chart starts the program.
+	containerCommand = regexp.MustCompile(`(?:command|args): \[([a-z][a-z, ]*)`)
 	// namespace matches "entente" as the name of a Kubernetes namespace.
 	namespace = regexp.MustCompile(`(-n|namespace) entente\b`)
 	// codeSpan matches a fenced block or inline code in Markdown.
@@ -117,7 +119,13 @@ func userTexts(repo fs.FS, name string) ([]string, error) {
 	case ".md":
 		return codeSpan.FindAllString(string(src), -1), nil
 	}
-	return []string{string(src)}, nil
+	texts := []string{string(src)}
+	if strings.HasPrefix(name, "deploy/compose/") || strings.HasPrefix(name, "deploy/helm/") {
+		for _, m := range containerCommand.FindAllStringSubmatch(string(src), -1) {
+			texts = append(texts, "entente "+strings.ReplaceAll(m[1], ",", ""))
+		}
+	}
+	return texts, nil
 }
 
 func stringLiterals(src []byte) (out []string) {
