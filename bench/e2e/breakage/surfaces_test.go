@@ -64,14 +64,15 @@ type observer struct {
 	consoleURL string
 }
 
-func newObserver(s *scene, name string, server *rig.Server, role string, status ...string) *observer {
+// newObserver takes the commands that print the status and a link to the console.
+func newObserver(s *scene, name string, server *rig.Server, status, console []string) *observer {
 	o := &observer{scene: s, name: name, server: server, shown: map[string]time.Duration{}}
 	o.surfaces = map[string]surface{
 		surfaceText:    func() ([]string, error) { return o.readText(status) },
 		surfaceJSON:    func() ([]string, error) { return o.readJSON(status) },
 		surfaceExit:    func() ([]string, error) { return o.readExitCode(status) },
 		surfaceNagios:  func() ([]string, error) { return o.readNagios(status) },
-		surfaceConsole: func() ([]string, error) { return o.readConsole(role) },
+		surfaceConsole: func() ([]string, error) { return o.readConsole(console) },
 		surfaceMetric:  o.readMetric,
 	}
 	return o
@@ -79,7 +80,7 @@ func newObserver(s *scene, name string, server *rig.Server, role string, status 
 
 // newAgentObserver must be called before the agent starts, because it sets up its notifications.
 func newAgentObserver(s *scene, at *site) *observer {
-	o := newObserver(s, at.name, at.agent, "agent", "status", "--details")
+	o := newObserver(s, at.name, at.agent, []string{"status", "--details"}, []string{"console"})
 	api := admin.NewClient(filepath.Join(at.agent.Dir, "data", "admin.sock"))
 	o.problems = func() ([]*adminv1.Problem, error) {
 		status, err := api.Status(s.Context())
@@ -96,7 +97,7 @@ func newAgentObserver(s *scene, at *site) *observer {
 
 // newHubObserver returns an observer without notifications, which a hub does not send.
 func newHubObserver(s *scene, want symptom) *observer {
-	o := newObserver(s, "hub", s.hub, "hub", "hub", "status")
+	o := newObserver(s, "hub", s.hub, []string{"hub", "status"}, []string{"hub", "console"})
 	api := hubadmin.NewClient(filepath.Join(s.hub.Dir, "data", "admin.sock"))
 	o.want, o.problems = want, func() ([]*adminv1.Problem, error) {
 		status, err := api.GetHubStatus(s.Context(), &adminv1.GetHubStatusRequest{})
@@ -251,9 +252,9 @@ var (
 )
 
 // readConsole signs in at its first call, and keeps that session as a browser does.
-func (o *observer) readConsole(role string) (entries []string, err error) {
+func (o *observer) readConsole(command []string) (entries []string, err error) {
 	if o.console == nil {
-		link := loginLink.FindStringSubmatch(o.server.Entente(role, "console"))
+		link := loginLink.FindStringSubmatch(o.server.Entente(command...))
 		jar, err := cookiejar.New(nil)
 		must(o.scene, err)
 		o.console, o.consoleURL = &http.Client{Jar: jar, Timeout: time.Minute}, link[1]
