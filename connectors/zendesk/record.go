@@ -215,8 +215,12 @@ func (b *recordBuilder) addComment(a *audit, e *event, internal bool) {
 	first := b.comments == 1 && !b.described
 	entry := connectors.Entry{At: a.CreatedAt, Author: b.actor(a, e), Internal: internal}
 	kind := ""
-	if entry.Author.Self { // a trigger may add a comment to our audit
-		kind, entry.Correlation = a.mark(b.self, metaKind), a.mark(b.self, metaCorrelation)
+	// A trigger may add a comment to our audit. The kind counts for any account, because the connector may have used another before.
+	if !entry.Author.Automation {
+		kind = a.mark(a.AuthorID, metaKind)
+	}
+	if entry.Author.Self {
+		entry.Correlation = a.mark(b.self, metaCorrelation)
 	}
 	if a.isOnBehalf(e) { // Zendesk does not document which of the two users is the audit's author
 		entry.Correlation = a.mark(a.AuthorID, metaCorrelation)

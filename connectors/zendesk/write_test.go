@@ -159,6 +159,15 @@ func TestDescriptionEditsBecomeNotes(t *testing.T) {
 	wantFields(t, s.read(key), values{fieldDescription: value.Null()})
 }
 
+// After a change of account, the description must not seem to go back to the ticket's first comment.
+func TestDescriptionEditsOfAnEarlierAccountCount(t *testing.T) {
+	s := newSite(t, -1)
+	key := s.customerTicket()
+	must(t, s.set(key, texts(fieldDescription, "<p>corrected</p>")).Err)
+	s.object = openObject(t, connectors.Env{Auth: s.sim.Definition.UserAuth, Transport: inProcess{s.sim}}, Scope{Group: "Support"})
+	wantFields(t, s.read(key), texts(fieldDescription, "<p>corrected</p>"))
+}
+
 func TestCustomFieldsAndTheirTags(t *testing.T) {
 	s := newSite(t, -1)
 	fields := values{
