@@ -3,10 +3,12 @@ package core_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -368,4 +370,43 @@ func TestOwnLateWriteLosesInitialSync(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantField(a, "title", "newer")
 	globex.wantField(b, "title", "newer")
+}
+
+// In a mirror, a ticket that somebody has entered by hand on both sides gets two copies. The administrator unlinks both copies, and
+// links the two originals.
+func TestLinkOfATicketThatWasSharedBeforeSendsItsComments(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, a, duplicate := newSharedTicket(t, nil)
+	acme.comment(a, "it smokes")
+	byHand := globex.createRecord("", "entered by hand")
+	globex.comment(byHand, "we are on it")
+	id := globex.recordOf(duplicate)
+	globex.unlink(id, duplicate)
+	globex.unlink(globex.recordOf(byHand), byHand)
+	globex.link(id, byHand)
+	w.runUntilIdle()
+	acme.wantEntries(a, comments, "it smokes", "we are on it")
+	globex.wantEntries(byHand, comments, "we are on it", "it smokes")
+
+	globex.comment(byHand, "fixed")
+	acme.wantEntries(a, comments, "it smokes", "we are on it", "fixed")
+}
+
+// A connector recognizes the agent's notes only if they are by its own account.
+func TestNotesOfAnEarlierAccountAreNotShared(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	_, err := acme.sys.AddComment("sync", a, notemark.New(notemark.Links).Hide("Copied to Globex"), false, time.Time{})
+	w.must(err)
+	w.runUntilIdle()
+
+	acme.conn = acme.sys.ConnectorOf("service")
+	acme.comment(a, "it smokes")
+	globex.wantEntries(b, comments, "it smokes")
+
+	// The earlier account was a personal one, and its owner goes on working.
+	_, err = acme.sys.AddComment("sync", a, "it burns", false, time.UnixMilli(acme.clock()).Add(time.Minute))
+	w.must(err)
+	w.runUntilIdle()
+	globex.wantEntries(b, comments, "it smokes", "it burns")
 }

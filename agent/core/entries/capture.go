@@ -17,7 +17,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // This file finds the comments, worklogs and files that users have added to a linked record, and shares them. It starts at
@@ -97,19 +96,6 @@ func loadCollection(p *Planner, rule model.CollectionRule) *collectionCtx {
 	return l
 }
 
-// observedEntries returns one collection of the record that was just read. The copies that an earlier sync has added count as
-// entries of the agent's account, even if that sync used another account. Otherwise they would be sent back as users' entries.
-func observedEntries(p *Planner, collection connectors.Collection) []connectors.Entry {
-	observed := p.Rec.Children[collection]
-	if len(p.Former.Copies) == 0 {
-		return observed
-	}
-	return lists.Map(observed, func(c connectors.Entry) connectors.Entry {
-		c.Author.Self = c.Author.Self || p.Former.HasCopy(collection, c.Key)
-		return c
-	})
-}
-
 // Capture emits ops for the entries that users added, changed or deleted in a record's child collections. in is the record's open
 // write, or nil.
 //
@@ -128,6 +114,7 @@ func captureCollections(p *Planner, in *plan.Intent) {
 	if p.Shadow.Updated == 0 && !p.Rec.CreatedBy.Self && len(p.Sys.Binding.Collections()) > 0 {
 		p.Do(plan.RecheckSoon)
 	}
+	saveAccount(p)
 	var attachments *collectionCtx
 	files := loadNewFiles(p, in)
 	for _, rule := range filesLast(p.Sys.Binding.Collections()) {
@@ -256,7 +243,17 @@ func captureLocalOnlyEntry(p *Planner, l *collectionCtx, c *connectors.Entry) {
 // childIDOf returns the ID of the child record for an unlinked entry.
 func childIDOf(p *Planner, l *collectionCtx, c *connectors.Entry) crdt.RecordID {
 	_, reused := l.entryLinks[c.Key]
-	return LocalEntryID(p, p.Shadow.Key, l.collection, c, reused)
+	return LocalEntryID(p, p.Shadow.Key, l.collection, c, reused || isSharedElsewhere(p, l, c))
+}
+
+// isSharedElsewhere reports whether the usual ID of c belongs to an entry of another shared record. That happens if an operator
+// unlinks a ticket whose comments have synced, and links it to another record. The comments are then new in that record.
+func isSharedElsewhere(p *Planner, l *collectionCtx, c *connectors.Entry) bool {
+	child := LocalEntryID(p, p.Shadow.Key, l.collection, c, false)
+	val, shared := p.Readable(new(p.Desired(p.ChildKey(l.field, child, pact.FieldEntry))))
+	parent, hasParent := val.Get("parent")
+	// An entry keeps its ID when a user merges its ticket into another.
+	return shared && hasParent && c.MergedFrom == "" && !ownsEntry(p, parent.AsBytes())
 }
 
 // matchOwnEntry looks for the shared entry of which c, an unlinked entry of the agent's account, is a copy. This happens when the
@@ -467,8 +464,8 @@ func putEntryLink(p *Planner, link *shadow.EntryLink) {
 	setEntryLink(p, link)
 }
 
-// LocalEntryID returns the ID of the child record for the entry c of the local record key. reused is true if an earlier entry had
-// the same key as c. The ID then also depends on the time of c.
+// LocalEntryID returns the ID of the child record for the entry c of the local record key. reused is true if the ID that follows from
+// the two keys is taken, as when an earlier entry had the same key as c. The ID then also depends on the time of c.
 func LocalEntryID(p *Planner, key connectors.Key, collection connectors.Collection, c *connectors.Entry, reused bool) crdt.RecordID {
 	name := c.Key
 	if reused {

@@ -197,13 +197,14 @@ type withholding struct {
 
 // foreignEntries returns the local keys of the entries that the agent wrote for another sync, and that this sync must not pass
 // on. That includes an unlinked entry of the agent's account with a correlation key, because its sync may have been removed
-// since.
+// since. It also includes an unlinked comment from an account that the agent used before; see account.go.
 func foreignEntries(p *Planner, l *collectionCtx) map[string]bool {
 	copies := p.Copies[l.collection]
 	foreign := map[string]bool{}
 	for i := range l.observed {
 		c := &l.observed[i]
-		isUnlinkedCopy := c.Author.Self && c.Correlation != "" && l.isUnlinked(c)
+		isByAgent := c.Author.Self && c.Correlation != "" || l.collection == connectors.Comments && isByEarlierAccount(p, c)
+		isUnlinkedCopy := isByAgent && l.isUnlinked(c)
 		if passes, known := copies[c.Key]; !passes && (known || isUnlinkedCopy) {
 			foreign[c.Key] = true
 		}

@@ -165,12 +165,9 @@ func loadLocalEntry(r *run, collection connectors.Collection, c *connectors.Entr
 		loadEntry(r, named)
 	}
 	for _, key := range slices.Compact([]connectors.Key{r.Shadow.Key, r.Rec.Key}) {
-		// The two keys differ if the record has moved. If the entry's key has an old link, c may be a new entry that reuses the key,
-		// and then gets another ID.
+		// The two keys differ if the record has moved. Under each key, c has a second ID for the case that its usual ID is taken.
 		loadEntry(r, entries.LocalEntryID(r.entryPlanner(), key, collection, c, false))
-		if linked {
-			loadEntry(r, entries.LocalEntryID(r.entryPlanner(), key, collection, c, true))
-		}
+		loadEntry(r, entries.LocalEntryID(r.entryPlanner(), key, collection, c, true))
 	}
 }
 

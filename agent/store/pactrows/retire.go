@@ -126,6 +126,7 @@ func (r *retirement) keepLink(tx store.Tx, key connectors.Key, systemsOf map[uin
 		return err
 	}
 	f := shadow.Former{Record: sh.Shared(), State: shadow.FormerPaused, Follows: sh.Follows.System, Created: sh.Created, EndedMillis: r.NowMillis}
+	f.Accounts = sh.Accounts.Keys()
 	switch state := sh.State(); {
 	case state == shadow.Synced:
 		f.State, f.Exempt = shadow.FormerSynced, sh.Exempt

@@ -34,6 +34,11 @@ func Write(w *table.Writer, r *Record, known []Known) {
 		w.Bytes(r.Follows.Record[:])
 		w.Text(r.Follows.System)
 	}
+	w.Uint(uint64(r.Accounts.Len()))
+	for account, millis := range r.Accounts.All() {
+		w.Text(account)
+		w.Int(millis)
+	}
 	w.Uint(uint64(r.Fields.Len()))
 	var wrote int64
 	for i := range r.Fields.entries {
@@ -63,6 +68,9 @@ func Read(in *table.Reader, known []Known) *Record {
 	}
 	if follower {
 		r.Follows = Followed{in.ID(in.Bytes()), in.Text()}
+	}
+	for range in.Count() {
+		r.Accounts.Set(in.Text(), in.Int())
 	}
 	n := in.Count()
 	r.Fields.entries = slices.Grow(r.Fields.entries, n)[:n]

@@ -95,6 +95,8 @@ type Former struct {
 	CutoffMillis, EndedMillis int64
 	// Copies has a fingerprint of each comment, worklog and file that the agent has added as a copy. See [Former.AddCopy].
 	Copies map[string]uint64
+	// Accounts has the accounts that the agent has used for the record; see [Record].
+	Accounts []string
 	// Originals has EntryLink.OriginalMillis for each comment that was sent from here, by its local key.
 	Originals map[string]int64
 }
@@ -152,7 +154,7 @@ var formerLinks = table.Convert(table.Links, encodeFormer, decodeFormer)
 func encodeFormer(f Former) *agentv1.Link {
 	return &agentv1.Link{Former: &agentv1.FormerLink{
 		Record: f.Record[:], State: uint32(f.State), Copy: f.Copy, Requested: f.Requested, Exempt: f.Exempt, Follows: f.Follows,
-		CreatedMillis: f.Created, CutoffMillis: f.CutoffMillis, EndedMillis: f.EndedMillis,
+		CreatedMillis: f.Created, CutoffMillis: f.CutoffMillis, EndedMillis: f.EndedMillis, Accounts: f.Accounts,
 		Copies: lists.Map(lists.SortedKeys(f.Copies), func(path string) *agentv1.FormerCopy {
 			return &agentv1.FormerCopy{EntryPath: path, Fingerprint: f.Copies[path]}
 		}),
@@ -172,7 +174,7 @@ func decodeFormer(d *table.Decoder, row *agentv1.Link) Former {
 	}
 	return Former{
 		Record: d.ID(m.GetRecord()), State: FormerState(m.GetState()), Copy: m.GetCopy(), Requested: m.GetRequested(),
-		Exempt: m.GetExempt(), Follows: m.GetFollows(),
+		Exempt: m.GetExempt(), Follows: m.GetFollows(), Accounts: m.GetAccounts(),
 		Created: m.GetCreatedMillis(), CutoffMillis: m.GetCutoffMillis(), EndedMillis: m.GetEndedMillis(), Copies: copies, Originals: originals,
 	}
 }

@@ -142,6 +142,9 @@ type Record struct {
 	FieldSerial int
 	// Existence has one entry without a value, for the last insert or delete of a row. It is "" if that is unknown.
 	Existence Past
+	// Accounts has each account under which the agent has read comments or files of its own in this record, by the account's ID. The
+	// value is when the record had last changed at the latest such read, in Unix milliseconds. Replace the map instead of changing it.
+	Accounts SortedMap[string, int64]
 	// Follows is set for a follower. Its ID then is a placeholder, which has no register but the link.
 	Follows Followed
 	Fields  SortedMap[crdt.Field, Field]

@@ -15,7 +15,7 @@ import (
 
 // schemaHashes has the hash of the row messages of the present format, and of each released format. The hash of a format
 // that was never released may change.
-var schemaHashes = map[int]string{5: "1f6da2008a0feccc"}
+var schemaHashes = map[int]string{5: "1c35a8c69aec4b58"}
 
 // An agent drops unknown fields when it rewrites a row. It must therefore refuse the whole store of a version that has more.
 func TestNewFieldRaisesTheFormat(t *testing.T) {

@@ -1670,7 +1670,8 @@ type FormerLink struct {
 	EndedMillis   int64                  `protobuf:"varint,8,opt,name=ended_millis,json=endedMillis" json:"ended_millis,omitempty"`
 	Originals     []*FormerOriginal      `protobuf:"bytes,10,rep,name=originals" json:"originals,omitempty"` // sorted by key
 	Requested     bool                   `protobuf:"varint,11,opt,name=requested" json:"requested,omitempty"`
-	Copies        []*FormerCopy          `protobuf:"bytes,12,rep,name=copies" json:"copies,omitempty"` // sorted by path
+	Copies        []*FormerCopy          `protobuf:"bytes,12,rep,name=copies" json:"copies,omitempty"`     // sorted by path
+	Accounts      []string               `protobuf:"bytes,13,rep,name=accounts" json:"accounts,omitempty"` // sorted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1778,6 +1779,13 @@ func (x *FormerLink) GetRequested() bool {
 func (x *FormerLink) GetCopies() []*FormerCopy {
 	if x != nil {
 		return x.Copies
+	}
+	return nil
+}
+
+func (x *FormerLink) GetAccounts() []string {
+	if x != nil {
+		return x.Accounts
 	}
 	return nil
 }
@@ -3318,7 +3326,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\apact_id\x18\x04 \x01(\tR\x06pactId\x12\x1a\n" +
 	"\bpartners\x18\x05 \x03(\tR\bpartners\x12\x12\n" +
 	"\x04role\x18\x06 \x01(\tR\x04role\x12\x17\n" +
-	"\apass_to\x18\a \x03(\tR\x06passTo\"\x89\x03\n" +
+	"\apass_to\x18\a \x03(\tR\x06passTo\"\xa5\x03\n" +
 	"\n" +
 	"FormerLink\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x14\n" +
@@ -3332,7 +3340,8 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\toriginals\x18\n" +
 	" \x03(\v2 .entente.agent.v1.FormerOriginalR\toriginals\x12\x1c\n" +
 	"\trequested\x18\v \x01(\bR\trequested\x124\n" +
-	"\x06copies\x18\f \x03(\v2\x1c.entente.agent.v1.FormerCopyR\x06copiesJ\x04\b\t\x10\n" +
+	"\x06copies\x18\f \x03(\v2\x1c.entente.agent.v1.FormerCopyR\x06copies\x12\x1a\n" +
+	"\baccounts\x18\r \x03(\tR\baccountsJ\x04\b\t\x10\n" +
 	"\"M\n" +
 	"\n" +
 	"FormerCopy\x12\x1d\n" +
