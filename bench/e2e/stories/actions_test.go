@@ -2,6 +2,7 @@ package stories
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -193,9 +194,13 @@ func (s *story) close(at *site, c *topic) {
 }
 
 // delete deletes a copy. A later action in that system looks for a new one.
+//
+// A poll does not show a deletion, so the agent finds it with its next write or its next check of all records. The next action
+// on the topic does not wait for idle agents, because a check could then come first in some runs.
 func (s *story) delete(at *site, c *topic, reason string) {
 	if key, ok := s.act(at, c, "%[1]s deletes %[3]s, %[2]s.", at.staff, reason); ok {
 		at.system.(deleter).delete(key)
 		delete(c.keys, at)
+		s.changed = slices.DeleteFunc(s.changed, func(other *topic) bool { return other == c })
 	}
 }

@@ -27,9 +27,9 @@ func (s *story) escalateToDevelopers(desk, team *site) {
 	s.day("Wednesday")
 	s.comment(team, export, "Please try this patch.", textFile("fix.patch"))
 	s.delete(team, reset, "taking it for a duplicate") // not the newest issue, whose number Redmine on SQLite would reuse
+	s.comment(desk, reset, "Our developers are looking into this. I will write as soon as I know more.")
 	s.comment(team, invoice, "The rate comes from the billing address. Which country does that have?")
 	s.setStatus(team, export, team.review)
-	s.comment(desk, reset, "Our developers are looking into this. I will write as soon as I know more.")
 	s.unshare(desk, invoice, "escalate")
 
 	s.day("Thursday")
