@@ -485,6 +485,9 @@ func (s *RecordService) runLink(ctx context.Context, tickets []*ticket, number s
 	switch {
 	case err != nil:
 		return "", err
+	case len(offers) == 0 && len(tickets) == 1 && tickets[0].shadow != nil:
+		// The other record may well exist, because offerOwnRecord offers nothing to a linked ticket.
+		return wording.AlreadyLinked, nil
 	case len(offers) == 0:
 		return wording.UnknownNumber(number), nil
 	case len(offers) > 1:

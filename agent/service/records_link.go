@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -18,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -64,10 +66,7 @@ func (s *RecordService) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkR
 		resp.State = adminv1.ChangeState_CHANGE_STATE_STALE
 		return resp, nil
 	}
-	before, err := Read(s.Env, func(tx store.Tx) (*shadow.Record, error) {
-		sh, _, err := localfeed.Shadow(tx, c.system.Name, c.record.Record)
-		return sh, err
-	})
+	before, err := s.loadShadow(c.system, c.record)
 	if err != nil {
 		return nil, err
 	}
@@ -110,13 +109,26 @@ func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkC
 	}
 	for i := range dryRun.Ops {
 		op := &dryRun.Ops[i]
-		if v, err := s.Keyring().Open(op); err == nil && !op.Key.Field.Reserved() {
-			resp.Changes = append(resp.Changes, &adminv1.LinkFieldChange{Field: string(op.Key.Field), Value: fieldValue(c.system.Pact, op.Key.Field, v)})
+		v, unreadable := s.Keyring().Open(op)
+		if unreadable != nil || op.Key.Field.Reserved() || op.Key.Field == pact.FieldEntry { // an entry is a comment or a file
+			continue
 		}
+		replaced, err := localfeed.Register(tx, op.Key)
+		if err != nil {
+			return nil, err
+		}
+		old, _ := s.Keyring().Open(&replaced.Op) // null if the field has no value yet
+		resp.Changes = append(resp.Changes, &adminv1.LinkFieldChange{
+			Field: string(op.Key.Field), Value: fieldValue(c.system.Pact, op.Key.Field, v), Old: fieldValue(c.system.Pact, op.Key.Field, old),
+		})
 	}
 	for _, w := range dryRun.Writes {
 		for _, name := range lists.SortedKeys(w.Fields) {
-			resp.Changes = append(resp.Changes, &adminv1.LinkFieldChange{System: c.system.Name, Field: name, Value: Value(w.Fields[name])})
+			change := &adminv1.LinkFieldChange{System: c.system.Name, Field: name, Value: Value(w.Fields[name])}
+			if c.local != nil {
+				change.Old = Value(c.local.Fields[name])
+			}
+			resp.Changes = append(resp.Changes, change)
 		}
 	}
 	hash := sha256.New()
@@ -146,6 +158,9 @@ func (s *RecordService) resolveChange(ctx context.Context, req *adminv1.ChangeLi
 		return nil, adminrpc.Invalidf("sync %s has no system %q for records of type %s here", record.Pact, req.System, record.Type)
 	}
 	if len(systems) > 1 {
+		systems = lists.Filter(systems, func(system *System) bool { return s.isMeant(req, record, system) })
+	}
+	if len(systems) != 1 {
 		return nil, adminrpc.Invalidf("sync %s has several systems here", record.Pact).WithHint("add --system")
 	}
 	c := &linkChange{record: record, system: systems[0]}
@@ -175,6 +190,26 @@ func (s *RecordService) resolveChange(ctx context.Context, req *adminv1.ChangeLi
 		return event.LinkCommand{NowMillis: now, System: c.system.Name, Record: record.Record, Key: connectors.Key(c.other), Unlink: c.local == nil}
 	}
 	return c, nil
+}
+
+// isMeant reports whether a request without a system fits this system. A link is for the system that has no copy of the record, and an
+// unlink is for the system whose number the request uses.
+func (s *RecordService) isMeant(req *adminv1.ChangeLinkRequest, record crdt.Key, system *System) bool {
+	if req.Action == adminv1.LinkAction_LINK_ACTION_UNLINK {
+		prefix, number := s.SplitName(req.Record)
+		found, _ := s.FindRecord(system.Name+":"+number, req.Pact)
+		return found == record && cmp.Or(prefix, system.Name) == system.Name
+	}
+	sh, err := s.loadShadow(system, record)
+	return req.Action == adminv1.LinkAction_LINK_ACTION_LINK && sh == nil && err == nil
+}
+
+// loadShadow returns the shadow of a record in a system, or nil.
+func (s *RecordService) loadShadow(system *System, record crdt.Key) (*shadow.Record, error) {
+	return Read(s.Env, func(tx store.Tx) (*shadow.Record, error) {
+		sh, _, err := localfeed.Shadow(tx, system.Name, record.Record)
+		return sh, err
+	})
 }
 
 // findRecord is like Env.FindRecord. For a link or an unmerge, the name of an

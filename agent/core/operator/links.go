@@ -69,7 +69,7 @@ func HandleLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err er
 	if err != nil {
 		return r, err
 	}
-	other, taken, err := t.RecordByKey(e.System, e.Key)
+	_, taken, err := t.RecordByKey(e.System, e.Key)
 	if err != nil {
 		return r, err
 	}
@@ -82,9 +82,9 @@ func HandleLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err er
 	case sh != nil && sh.Key == e.Key:
 		return effect.CommandResult{AlreadyDone: true}, nil
 	case sh != nil:
-		return effect.Refuse(effect.RefusedAlreadyLinked, "the record is already linked to "+string(sh.Key)+"; unlink it first, or add a follower"), nil
+		return effect.Refuse(effect.RefusedAlreadyLinked, "the record is already linked to "+cmp.Or(sh.Number, string(sh.Key))+"; unlink it first, or add a follower"), nil
 	case taken:
-		return effect.Refuse(effect.RefusedAlreadyLinked, "the local record is already linked to "+other.String()+"; unlink it first, or merge the two records"), nil
+		return effect.Refuse(effect.RefusedAlreadyLinked, "the record that you have named already syncs with another record; unlink it first, or merge the two records"), nil
 	}
 	if e.Follow != "" {
 		if r, err = checkFollower(t, e); err != nil || r.Refusal.Code != "" {

@@ -72,6 +72,7 @@ func TestCommandsInEachSystemWithInternalNotes(t *testing.T) {
 				return nil
 			}))
 			bug := s.tickets(1)[0]
+			s.command(first, "/link OPS-99", "already linked to another one")
 			s.command(second, "/link OPS-99", "is shared with this system")
 			s.command(second, "/link "+bug.Number, "Following Globex")
 			s.sims[1].Use(func(tracker simkit.Tracker) { s.must(tracker.Comment(bug.Key, "Fixed in 2.1")) })

@@ -108,7 +108,7 @@ func (l *linker) run(c *cobra.Command, args []string) error {
 			w.Row("CHANGED IN", "FIELD", "NEW VALUE")
 		}
 		for _, change := range resp.Changes {
-			w.Row(cmp.Or(change.System, "pact"), change.Field, cell(change.Value))
+			w.Row(cmp.Or(change.System, "other systems"), change.Field, cell(change.Value))
 		}
 		for _, f := range resp.Followers {
 			fmt.Fprintf(w, "already follows: %s %s\n", f.System, f.Number)

@@ -845,9 +845,11 @@ func (x *ChangeLinkResponse) GetFollowers() []*LocalRecord {
 type LinkFieldChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The system that is written. Empty if the change is made in the pact.
-	System        string      `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	Field         string      `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
-	Value         *FieldValue `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	System string      `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	Field  string      `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
+	Value  *FieldValue `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	// The value that is replaced.
+	Old           *FieldValue `protobuf:"bytes,4,opt,name=old,proto3" json:"old,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -899,6 +901,13 @@ func (x *LinkFieldChange) GetField() string {
 func (x *LinkFieldChange) GetValue() *FieldValue {
 	if x != nil {
 		return x.Value
+	}
+	return nil
+}
+
+func (x *LinkFieldChange) GetOld() *FieldValue {
+	if x != nil {
+		return x.Old
 	}
 	return nil
 }
@@ -1695,11 +1704,12 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\falready_done\x18\t \x01(\bR\valreadyDone\x12;\n" +
 	"\achanges\x18\n" +
 	" \x03(\v2!.entente.admin.v1.LinkFieldChangeR\achanges\x12;\n" +
-	"\tfollowers\x18\v \x03(\v2\x1d.entente.admin.v1.LocalRecordR\tfollowers\"s\n" +
+	"\tfollowers\x18\v \x03(\v2\x1d.entente.admin.v1.LocalRecordR\tfollowers\"\xa3\x01\n" +
 	"\x0fLinkFieldChange\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x122\n" +
-	"\x05value\x18\x03 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\"\x98\x02\n" +
+	"\x05value\x18\x03 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\x12.\n" +
+	"\x03old\x18\x04 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x03old\"\x98\x02\n" +
 	"\x10LinkPairsRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x18\n" +
@@ -1828,32 +1838,33 @@ var file_entente_admin_v1_agent_records_proto_depIdxs = []int32{
 	10, // 10: entente.admin.v1.ChangeLinkResponse.changes:type_name -> entente.admin.v1.LinkFieldChange
 	21, // 11: entente.admin.v1.ChangeLinkResponse.followers:type_name -> entente.admin.v1.LocalRecord
 	24, // 12: entente.admin.v1.LinkFieldChange.value:type_name -> entente.admin.v1.FieldValue
-	12, // 13: entente.admin.v1.LinkPairsRequest.pairs:type_name -> entente.admin.v1.LinkPair
-	25, // 14: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
-	12, // 15: entente.admin.v1.LinkPairResult.pair:type_name -> entente.admin.v1.LinkPair
-	13, // 16: entente.admin.v1.LinkPairResult.local:type_name -> entente.admin.v1.PairedRecord
-	13, // 17: entente.admin.v1.LinkPairResult.partner:type_name -> entente.admin.v1.PairedRecord
-	23, // 18: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
-	14, // 19: entente.admin.v1.LinkPairsResponse.results:type_name -> entente.admin.v1.LinkPairResult
-	15, // 20: entente.admin.v1.LinkPairsResponse.local:type_name -> entente.admin.v1.PairedSide
-	15, // 21: entente.admin.v1.LinkPairsResponse.partner:type_name -> entente.admin.v1.PairedSide
-	16, // 22: entente.admin.v1.LinkPairsResponse.fields:type_name -> entente.admin.v1.PairField
-	12, // 23: entente.admin.v1.ListPairsResponse.pairs:type_name -> entente.admin.v1.LinkPair
-	3,  // 24: entente.admin.v1.RecordService.CheckRecord:input_type -> entente.admin.v1.CheckRecordRequest
-	5,  // 25: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
-	8,  // 26: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
-	11, // 27: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
-	18, // 28: entente.admin.v1.RecordService.ListPairs:input_type -> entente.admin.v1.ListPairsRequest
-	4,  // 29: entente.admin.v1.RecordService.CheckRecord:output_type -> entente.admin.v1.CheckRecordResponse
-	6,  // 30: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
-	9,  // 31: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
-	17, // 32: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
-	19, // 33: entente.admin.v1.RecordService.ListPairs:output_type -> entente.admin.v1.ListPairsResponse
-	29, // [29:34] is the sub-list for method output_type
-	24, // [24:29] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	24, // 13: entente.admin.v1.LinkFieldChange.old:type_name -> entente.admin.v1.FieldValue
+	12, // 14: entente.admin.v1.LinkPairsRequest.pairs:type_name -> entente.admin.v1.LinkPair
+	25, // 15: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
+	12, // 16: entente.admin.v1.LinkPairResult.pair:type_name -> entente.admin.v1.LinkPair
+	13, // 17: entente.admin.v1.LinkPairResult.local:type_name -> entente.admin.v1.PairedRecord
+	13, // 18: entente.admin.v1.LinkPairResult.partner:type_name -> entente.admin.v1.PairedRecord
+	23, // 19: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
+	14, // 20: entente.admin.v1.LinkPairsResponse.results:type_name -> entente.admin.v1.LinkPairResult
+	15, // 21: entente.admin.v1.LinkPairsResponse.local:type_name -> entente.admin.v1.PairedSide
+	15, // 22: entente.admin.v1.LinkPairsResponse.partner:type_name -> entente.admin.v1.PairedSide
+	16, // 23: entente.admin.v1.LinkPairsResponse.fields:type_name -> entente.admin.v1.PairField
+	12, // 24: entente.admin.v1.ListPairsResponse.pairs:type_name -> entente.admin.v1.LinkPair
+	3,  // 25: entente.admin.v1.RecordService.CheckRecord:input_type -> entente.admin.v1.CheckRecordRequest
+	5,  // 26: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
+	8,  // 27: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
+	11, // 28: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
+	18, // 29: entente.admin.v1.RecordService.ListPairs:input_type -> entente.admin.v1.ListPairsRequest
+	4,  // 30: entente.admin.v1.RecordService.CheckRecord:output_type -> entente.admin.v1.CheckRecordResponse
+	6,  // 31: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
+	9,  // 32: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
+	17, // 33: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
+	19, // 34: entente.admin.v1.RecordService.ListPairs:output_type -> entente.admin.v1.ListPairsResponse
+	30, // [30:35] is the sub-list for method output_type
+	25, // [25:30] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_records_proto_init() }
