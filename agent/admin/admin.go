@@ -287,3 +287,8 @@ func (a *API) PactsWithHistories(ctx context.Context) ([]*adminv1.PactInfo, erro
 func (a *API) Undos(ctx context.Context) ([]*adminv1.Undo, error) {
 	return adminrpc.ListAll(ctx, a.ListUndos, &adminv1.ListUndosRequest{}, (*adminv1.ListUndosResponse).GetUndos)
 }
+
+// IsOpenScan reports whether a scan, such as a load or a verification, is running or paused.
+func IsOpenScan(s *adminv1.Scan) bool {
+	return s.State == adminv1.Scan_STATE_RUNNING || s.State == adminv1.Scan_STATE_PAUSED
+}

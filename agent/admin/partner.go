@@ -44,7 +44,7 @@ func CheckText(s *adminv1.PartnerSummary, now time.Time) string {
 	case c == nil:
 		return "not checked yet"
 	}
-	checked := count(c.Matching+c.Intended+c.UnderWay+c.Differing+c.Unreadable, "record")
+	checked := Count(c.Matching+c.Intended+c.UnderWay+c.Differing+c.Unreadable, "record")
 	text := "no differences in " + checked
 	if c.Differing > 0 {
 		text = "differences in " + humanize.Comma(int64(c.Differing)) + " of " + checked
@@ -82,7 +82,7 @@ func UnappliedText(s *adminv1.PartnerSummary, now time.Time) string {
 		}
 		total, reasons = total+uint64(n.Changes), append(reasons, reason)
 	}
-	subject := count(total, "change") + " of yours not applied, the oldest from"
+	subject := Count(total, "change") + " of yours not applied, the oldest from"
 	if s.More {
 		subject = "at least " + subject
 	} else if total == 1 {
@@ -102,13 +102,6 @@ func ChangeText(c *adminv1.UnappliedChange) string {
 		return c.Field + " (deleted)"
 	}
 	return c.Field
-}
-
-func count(n uint64, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return humanize.Comma(int64(n)) + " " + noun
 }
 
 func ago(t, now time.Time) string {

@@ -47,7 +47,7 @@ func AdviseOnLimit(code string) string {
 
 // DescribeFirstLoad returns a text such as "40,000 of about 100,000 rows (40%), about 2 minutes left".
 func DescribeFirstLoad(l *adminv1.FirstLoad) string {
-	text := fmt.Sprintf("%s of about %s (%d%%)", humanize.Comma(int64(l.Done)), count(l.Total, "row"), min(100*l.Done/max(l.Total, 1), 99))
+	text := fmt.Sprintf("%s of about %s (%d%%)", humanize.Comma(int64(l.Done)), Count(l.Total, "row"), min(100*l.Done/max(l.Total, 1), 99))
 	if l.Remaining != nil {
 		text += ", " + roughly(l.Remaining.AsDuration()) + " left"
 	}
@@ -56,7 +56,7 @@ func DescribeFirstLoad(l *adminv1.FirstLoad) string {
 
 // DescribeEstimate returns a sentence about the time and the space that a first load will take.
 func DescribeEstimate(e *adminv1.LoadEstimate) string {
-	text := fmt.Sprintf("The first load of about %s takes %s, and about %s of Entente's disk", count(e.Rows, "row"), roughly(e.Duration.AsDuration()), humanize.Bytes(uint64(e.DiskBytes)))
+	text := fmt.Sprintf("The first load of about %s takes %s, and about %s of Entente's disk", Count(e.Rows, "row"), roughly(e.Duration.AsDuration()), humanize.Bytes(uint64(e.DiskBytes)))
 	if e.BackupBytes > 0 {
 		text += fmt.Sprintf(", of which its backups take %s", humanize.Bytes(uint64(e.BackupBytes)))
 	}
@@ -71,13 +71,10 @@ func roughly(d time.Duration) string {
 	case d < time.Minute:
 		return "less than a minute"
 	case d < 2*time.Hour:
-		return "about " + count(uint64(d.Round(time.Minute)/time.Minute), "minute")
+		return "about " + Count(uint64(d.Round(time.Minute)/time.Minute), "minute")
 	}
-	return "about " + count(uint64(d.Round(time.Hour)/time.Hour), "hour")
+	return "about " + Count(uint64(d.Round(time.Hour)/time.Hour), "hour")
 }
-
-// IsAtLimit reports whether p is about a storage limit for which the hub refuses a member's changes.
-func IsAtLimit(p *adminv1.Problem) bool { return quota.IsLimit(p.Code) }
 
 // IsFull reports whether the hub refuses a site's changes in a pact because of a storage limit. p may be nil.
 func IsFull(p *adminv1.PactStatus, site string) bool {

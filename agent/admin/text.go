@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/entente-sync/entente/agent/core/model"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -116,4 +119,14 @@ func Hubs(s *adminv1.AgentStatus) []*adminv1.UplinkStatus {
 // HubNamed returns the state of the hub with the given UplinkStatus.Name, or else that of the first hub.
 func HubNamed(s *adminv1.AgentStatus, name string) *adminv1.UplinkStatus {
 	return cmp.Or(lists.FindBy(s.GetFurtherHubs(), (*adminv1.UplinkStatus).GetName, name), s.GetHub())
+}
+
+// Count returns a number with a noun, such as "1 issue" or "3,200 rows".
+func Count[N int | uint32 | uint64](n N, noun string) string {
+	return humanize.Comma(int64(n)) + " " + english.PluralWord(int(n), noun, "")
+}
+
+// PactStateName returns a state in lower-case words, such as "waiting for keys".
+func PactStateName(s adminv1.PactState) string {
+	return strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(s.String(), "PACT_STATE_")), "_", " ")
 }

@@ -375,7 +375,7 @@ func TestBrakeReleaseExcludesNewerHolds(t *testing.T) {
 	createMany(3)
 	var plan waits.Contents
 	acme.view(func(tx store.Tx) (err error) {
-		plan, err = waits.ContentsOf(tx, "desk", model.BrakeCreateOut, 0)
+		plan, err = waits.ContentsOf(tx, "desk", model.BrakeCreateOut)
 		return err
 	})
 	w.now += 1000

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Both companies know sam and pat. In a world from newTwoCompanies, only acme knows ana and al, and only
+// Both companies know sam and pat. In a world from eachTwoCompanies, only acme knows ana and al, and only
 // globex knows kim and its fallback user.
 const (
 	ana, al       = "ana@acme.example", "al@acme.example"

@@ -300,7 +300,7 @@ func (w *world) checkRecord(tx store.Tx, s *site, key connectors.Key) {
 		}
 		known, err := localfeed.Register(tx, at)
 		if err != nil || known.Op.ID() != r.Op.ID() {
-			w.fatalf("%s: inbox of %s is %s, hub has %s", s.name, at, known.Op.ID(), r.Op.ID())
+			w.fatalf("%s: local feed of %s is %s, hub has %s", s.name, at, known.Op.ID(), r.Op.ID())
 		}
 		want, err := openOp(r.Op)
 		w.must(err)

@@ -101,7 +101,7 @@ func TestGuardOfAMassEdit(t *testing.T) {
 	w, acme, globex, keys := newTable(t, rows)
 	digest := func() (digest string) {
 		acme.view(func(tx store.Tx) error {
-			c, err := waits.ContentsOf(tx, "desk", model.BrakeChangeOut, 0)
+			c, err := waits.ContentsOf(tx, "desk", model.BrakeChangeOut)
 			digest = c.Digest
 			return err
 		})

@@ -53,20 +53,20 @@ func (l *list) addHolds() {
 		case strings.HasPrefix(h.Code, brakePrefix):
 			continue
 		case h.Alerting > 0 && h.Code == model.CodeErased:
-			p.Count, p.Message = uint32(h.Alerting), count(h.Alerting, "erased record")+" still in the system"
+			p.Count, p.Message = uint32(h.Alerting), admin.Count(h.Alerting, "erased record")+" still in the system"
 			p.Remedy = "Delete each copy there, or skip it in the inbox if it must be kept."
 		case h.Alerting > 0:
-			p.Count, p.Message = uint32(h.Alerting), count(h.Alerting, "stopped change")
+			p.Count, p.Message = uint32(h.Alerting), admin.Count(h.Alerting, "stopped change")
 			p.Remedy = "These changes wait until you fix their cause. Everything else keeps syncing."
 		case h.Pending > 0 && system != nil && l.isOverdue(l.waitOf(&h, system)):
 			p.Count, p.Since, p.Detail = uint32(h.Pending), timestamppb.New(h.PendingSince), ""
 			p.Message = fmt.Sprintf("system %s: %s waiting, the oldest for %s: %s",
-				h.System, count(h.Pending, "change"), l.Now.Sub(h.PendingSince).Round(time.Minute), h.PendingMessage)
+				h.System, admin.Count(h.Pending, "change"), l.Now.Sub(h.PendingSince).Round(time.Minute), h.PendingMessage)
 			p.Remedy = "Fix the cause, or acknowledge it in the inbox to go without these changes. Everything else keeps syncing."
 			l.add(p)
 			continue
 		case h.Pending > 0 && h.Code == model.CodeRefWaiting:
-			p.Severity, p.Count, p.Message = problem.Info, uint32(h.Pending), count(h.Pending, "record")+" waiting for a related record"
+			p.Severity, p.Count, p.Message = problem.Info, uint32(h.Pending), admin.Count(h.Pending, "record")+" waiting for a related record"
 			p.Remedy, p.Command = "Each syncs after the record that it refers to.", nil
 		default:
 			continue
@@ -117,7 +117,7 @@ func (l *list) brake(s *adminv1.SystemStatus, kind string) *adminv1.Problem {
 func (l *list) addRestoreCheck(systems []*adminv1.SystemStatus) {
 	p := aboutSystem(systems[0], &adminv1.Problem{
 		Code: brakePrefix + string(model.BrakeRestored), Severity: problem.Info, Instance: "comparing",
-		Message: systems[0].Connection + " may have gone back in time, as after a failover or a restore; comparing " + count(len(systems), "table") + " with what was synced",
+		Message: systems[0].Connection + " may have gone back in time, as after a failover or a restore; comparing " + admin.Count(len(systems), "table") + " with what was synced",
 		Remedy:  "New writes keep syncing. Missed changes are written again, or you are asked about them, when the comparison has ended.",
 	})
 	for _, s := range systems {
@@ -145,7 +145,7 @@ func (l *list) addRestored(systems []*adminv1.SystemStatus) {
 			missed += int(l.brake(s, string(model.BrakeRestored)).Count)
 		}
 		p.Count = uint32(missed)
-		p.Message = systems[0].Connection + " went back in time, and lacks " + count(missed, "synced change") + ", in: " + strings.Join(names, ", ")
+		p.Message = systems[0].Connection + " went back in time, and lacks " + admin.Count(missed, "synced change") + ", in: " + strings.Join(names, ", ")
 		p.Remedy = "To write the missed changes again, reject the old state. To undo them on the other side too, approve it. " +
 			"Either way, what was written afterward keeps syncing."
 	}

@@ -51,7 +51,7 @@ func (l *list) addConflicts(pact *adminv1.PactStatus) {
 		return
 	}
 	p := &adminv1.Problem{
-		Code: admin.CodeConflictsOpen, Severity: problem.Info, Count: pact.Conflicts, Message: count(pact.Conflicts, "open conflict"),
+		Code: admin.CodeConflictsOpen, Severity: problem.Info, Count: pact.Conflicts, Message: admin.Count(pact.Conflicts, "open conflict"),
 		Remedy: "Both sides changed the same field. One value won, and you can keep it or restore the other.", Command: []string{"inbox", "--kind", "conflict"},
 	}
 	systems := lists.FilterBy(l.Status.Systems, (*adminv1.SystemStatus).GetPact, pact.Pact)
@@ -188,11 +188,4 @@ func (l *list) addUnbound(pact *adminv1.PactStatus) {
 		Message: "sync " + pact.Pact + " has no system, so nothing syncs here",
 		Remedy:  "Connect a system, or restore the one that was removed.",
 	})
-}
-
-func count[N uint32 | int](n N, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }

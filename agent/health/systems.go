@@ -231,18 +231,18 @@ func (l *list) addWait(s *adminv1.SystemStatus, facts *System) bool {
 	switch {
 	case failing:
 		p.Code, p.Remedy = failure.Code, remedyFor(connectors.Class(strings.TrimPrefix(failure.Code, "system.")))
-		p.Message = fmt.Sprintf("%s waiting after a failed call at %s: %s", count(pending, "change"), formatTime(failure.At.AsTime()), failure.Message)
+		p.Message = fmt.Sprintf("%s waiting after a failed call at %s: %s", admin.Count(pending, "change"), formatTime(failure.At.AsTime()), failure.Message)
 	case facts.AfterRestore > 0 && max(s.PendingReads, s.PendingWrites)+s.PendingAttachments <= facts.AfterRestore && l.Now.Sub(facts.RestoreUntil) < delayGrace:
 		p.Code, p.Count = "system."+string(connectors.ClassAmbiguous), facts.AfterRestore
 		p.Message = fmt.Sprintf("%s will be created after %s; until then, Entente looks for copies that it made before it was restored",
-			count(facts.AfterRestore, "record"), formatTime(facts.RestoreUntil))
+			admin.Count(facts.AfterRestore, "record"), formatTime(facts.RestoreUntil))
 		p.Remedy = "Nothing needs to be done. The wait prevents duplicates, and other changes keep syncing."
 		l.add(aboutSystem(s, p))
 		return false
 	case age > maxDelay:
 		p.Code, p.Remedy = admin.CodeSystemSlow, "If this lasts, check the load of the system, and whether a transaction locks it."
 		p.Message = fmt.Sprintf("a change has waited %s; %s and %s are queued or in progress",
-			age.Round(time.Second), count(s.PendingReads, "read"), count(s.PendingWrites, "write"))
+			age.Round(time.Second), admin.Count(s.PendingReads, "read"), admin.Count(s.PendingWrites, "write"))
 	default:
 		return false
 	}

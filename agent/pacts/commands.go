@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -50,12 +51,8 @@ func (r *replica) checkChangeable() error {
 	case adminv1.PactState_PACT_STATE_ACTIVE, adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS:
 		return nil
 	default:
-		return r.stateError("is in the state %q", stateName(r.state)).WithHint("see entente sync show")
+		return r.stateError("is in the state %q", admin.PactStateName(r.state)).WithHint("see entente sync show")
 	}
-}
-
-func stateName(state adminv1.PactState) string {
-	return strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(state.String(), "PACT_STATE_")), "_", " ")
 }
 
 // sign sends a version that this agent has signed on the basis of r to the hub, and records action in

@@ -365,7 +365,7 @@ func (v *inboxView) brakeRevision(e *inboxEntry) (revision string, newestMillis 
 	var digests []string
 	newestMillis = map[string]int64{}
 	for _, system := range lists.SortedSet(slices.Clone(e.systems)) {
-		contents, err := waits.ContentsOf(v.tx, system, e.brakeKind(), 0)
+		contents, err := waits.ContentsOf(v.tx, system, e.brakeKind())
 		if err != nil {
 			return "", nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -128,10 +129,6 @@ func (e *Env) describeScan(tx store.Tx, system *System, slot model.ScanSlot) (*a
 	return out, err
 }
 
-func isOpen(s *adminv1.Scan) bool {
-	return s.State == adminv1.Scan_STATE_RUNNING || s.State == adminv1.Scan_STATE_PAUSED
-}
-
 // StartScan starts a job or a verification in every selected system, or in none.
 func (s *ScanService) StartScan(ctx context.Context, req *adminv1.StartScanRequest) (*adminv1.StartScanResponse, error) {
 	if err := CheckLimits(req); err != nil {
@@ -207,7 +204,7 @@ func (s *ScanService) SetScanState(ctx context.Context, req *adminv1.SetScanStat
 		return nil, err
 	}
 	if !oneJob {
-		selected = lists.Filter(selected, isOpen)
+		selected = lists.Filter(selected, admin.IsOpenScan)
 	} else if len(selected) == 0 {
 		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the system has no job").WithHint("entente sync show %s", req.Name)
 	}

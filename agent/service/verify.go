@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -114,7 +115,7 @@ func (s *ScanService) checkCanStart(ctx context.Context, req *adminv1.StartScanR
 	}
 	for _, v := range all { // a relative time differs at each call, so any earlier one will do
 		covers := v.Sample == req.Sample && (v.Since == nil) == (req.Since == nil) && Millis(v.Since) <= Millis(req.Since)
-		if isOpen(v) && !covers {
+		if admin.IsOpenScan(v) && !covers {
 			return adminrpc.Refusedf("verify.running", "a verification of other records of %s is running", v.System).
 				WithHint("wait for it with entente verify %[1]s --last, or run: entente verify %[1]s --cancel", v.System)
 		}
@@ -135,7 +136,7 @@ func (s *ScanService) listVerifications(ctx context.Context, name string, system
 	}
 	if !slices.ContainsFunc(all, func(v *adminv1.Scan) bool { return v.State != adminv1.Scan_STATE_SKIPPED }) {
 		all = nil // there has been none
-	} else if s.System(name) == nil && !slices.ContainsFunc(all, isOpen) { // clients poll while one runs
+	} else if s.System(name) == nil && !slices.ContainsFunc(all, admin.IsOpenScan) { // clients poll while one runs
 		all = append(all, s.Uncompared(ctx, name)...)
 	}
 	return all, nil

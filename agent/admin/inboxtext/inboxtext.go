@@ -17,7 +17,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -176,7 +176,7 @@ func defaultEffect(item *adminv1.InboxItem) string {
 	case stopped && len(item.Pacts) == 0:
 		return "All syncs have stopped."
 	case stopped:
-		return Count(len(item.Pacts), "sync") + " have stopped."
+		return admin.Count(len(item.Pacts), "sync") + " have stopped."
 	case item.Kind != adminv1.InboxItem_KIND_CHANGE:
 		return ""
 	case item.Severity == adminv1.InboxItem_SEVERITY_NONE:
@@ -238,15 +238,15 @@ func expand(name string, item *adminv1.InboxItem) (text string, isName bool) {
 	case "noun":
 		return noun, false
 	case "nouns":
-		return plural(noun), false
+		return english.PluralWord(0, noun, ""), false
 	case "some":
 		return some(item.Records, noun), false
 	case "count":
-		return Count(item.Records, noun), false
+		return admin.Count(item.Records, noun), false
 	case "entries":
 		return some(item.Changes, FieldNoun(item.Field)), false
 	case "changes":
-		return Count(item.Changes, "change"), false
+		return admin.Count(item.Changes, "change"), false
 	case "missing":
 		return missing(item), true
 	}
@@ -322,30 +322,15 @@ func Capitalize(text string) string {
 	return string(unicode.ToUpper(first)) + text[size:]
 }
 
-// Count returns a number with a noun, such as "1 issue" or "3,200 rows".
-func Count[N uint32 | int](n N, noun string) string {
-	if n != 1 {
-		noun = plural(noun)
-	}
-	return humanize.Comma(int64(n)) + " " + noun
-}
-
 // some is like Count, but has an article for one.
 func some(n uint32, noun string) string {
 	switch {
 	case n == 0: // a problem that does not count its records
-		return "some " + plural(noun)
+		return "some " + english.PluralWord(0, noun, "")
 	case n > 1:
-		return Count(n, noun)
+		return admin.Count(n, noun)
 	case strings.ContainsAny(noun[:1], "aeio"):
 		return "an " + noun
 	}
 	return "a " + noun
-}
-
-func plural(noun string) string {
-	if stem, ok := strings.CutSuffix(noun, "y"); ok && stem != "" && !strings.ContainsAny(stem[len(stem)-1:], "aeiou") {
-		return stem + "ies"
-	}
-	return noun + "s"
 }

@@ -145,7 +145,7 @@ func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
 
 // unlinkReusedKey is called when the create of the shared record id has returned the local key. If another shared record is
 // still linked to that key, it ends that older link. That happens when a system reuses keys, as after it was restored from a
-// backup. The other shared record is enqueued, so that lifecycle.CheckEarlierLink opens a hold for it.
+// backup. The other shared record is enqueued, so that the Create stage opens a hold for it.
 func unlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) error {
 	sh, err := t.ShadowByKey(system, key)
 	if err != nil || sh == nil || sh.ID == id {

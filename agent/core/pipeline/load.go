@@ -63,7 +63,7 @@ func loadSystem(r *run) {
 	}
 	r.Allowed.ChangeOut, r.Allowed.ChangeIn = r.allowance(model.BrakeChangeOut), r.allowance(model.BrakeChangeIn)
 	// If the brake lets no edit pass, a statement that has changed most rows may be the cause. MassEdited has its columns.
-	if r.MassEdited = nil; r.Allowed.ChangeOut == 0 {
+	if r.Allowed.ChangeOut == 0 {
 		r.MassEdited = get(waits.MassEditedFields(t, r.System))(r)
 	}
 }

@@ -174,7 +174,7 @@ func (scalar) create(p *FieldPlanner, f crdt.Field) (w FieldWrite, wait bool) {
 	if h.Code == model.CodeDeferred {
 		return w, false
 	}
-	// A required reference does not count, because refs.DeferCreate waits for references.
+	// A required reference does not count, because package lifecycle lets a create wait for references.
 	required := field.Required && !field.Type.IsRef()
 	if r.IsZero() {
 		onlyWriter := len(field.Writers) == 1 && field.Writers[0] == p.Config.Site

@@ -38,8 +38,8 @@ func openCopy(t *Txn, system string, id crdt.RecordID) (err error) {
 	return err
 }
 
-// MarkShadowDirty marks r to be stored at the end of the step. r must not be the working copy of a shadow that a stage edits,
-// because that memory is reused.
+// MarkShadowDirty marks r to be stored at the end of the step. r must be the shadow that the step has cached, and not a stage's
+// working copy, because the step's other callers hold the cached one.
 func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) {
 	if err := openCopy(t, system, r.ID); err != nil {
 		t.Fail(err)

@@ -27,13 +27,12 @@ type Contents struct {
 	// identifies that statement instead.
 	Digest string
 	Count  int
-	Sample []model.Hold // the first holds in key order
 	// NewestMillis is when the newest hold was opened.
 	NewestMillis int64
 }
 
-// ContentsOf returns the contents of a brake, with at most sample holds in Sample.
-func ContentsOf(tx store.Tx, system string, kind model.BrakeKind, sample int) (out Contents, err error) {
+// ContentsOf returns the contents of a brake.
+func ContentsOf(tx store.Tx, system string, kind model.BrakeKind) (out Contents, err error) {
 	st, err := brakeRow(system, kind).Load(tx)
 	if err != nil {
 		return out, err
@@ -44,9 +43,7 @@ func ContentsOf(tx store.Tx, system string, kind model.BrakeKind, sample int) (o
 		if h.Code != code || d.Skips(&h) {
 			return nil
 		}
-		if out.Count++; out.Count <= sample {
-			out.Sample = append(out.Sample, h)
-		}
+		out.Count++
 		out.NewestMillis = max(out.NewestMillis, h.SinceMillis)
 		sum.Write(table.Join(0, string(Cursor(&h)), h.Version.String()))
 		return nil

@@ -72,7 +72,7 @@ type verifiedBatch struct {
 const (
 	chunkEntriesMax = 512
 	chunkBytesMax   = 256 << 10
-	chunkRecordsMax = 64 // each rewrites a row of up to inbox.RecordBytesMax, and its shadows
+	chunkRecordsMax = 64 // each rewrites a row of up to localfeed.RecordBytesMax, and its shadows
 )
 
 // chunkLen returns how many of the entries go into the next event. It divides a signed batch only if that alone exceeds the limits.

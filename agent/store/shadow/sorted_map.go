@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// SortedMap is a map whose entries are kept in one slice. The zero Map is empty. Like a slice, a Map must not
+// SortedMap is a map whose entries are kept in one slice. The zero value is empty. Like a slice, a SortedMap must not
 // be changed while a copy of it is in use; see [SortedMap.Clone].
 type SortedMap[K ~string, V any] struct{ entries []entry[K, V] }
 

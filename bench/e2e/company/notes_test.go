@@ -57,12 +57,12 @@ fields:
 
 // site configures a member of the pact. Its binding is appended to notesBinding.
 type site struct {
-	name       string // replaces that of the last site
-	binding    string
-	system     memory.Config
-	noComments bool          // do not bind comments
-	status     string        // replaces the rule for the field status
-	heads      time.Duration // replaces the head interval
+	name         string // replaces that of the last site
+	binding      string
+	system       memory.Config
+	noComments   bool          // do not bind comments
+	status       string        // replaces the rule for the field status
+	attestations time.Duration // replaces the interval between attestations
 }
 
 func startSites(t *testing.T, sites ...site) []*rig.Company {
@@ -80,7 +80,7 @@ func startSites(t *testing.T, sites ...site) []*rig.Company {
 	for i, s := range sites {
 		s.system.Now = time.Now
 		opts := rig.CompanyOptions{Pact: text, Binding: notesBinding + s.binding + "\n", System: s.system, Configure: func(c *agent.Config) {
-			c.Systems[0].Poll, c.AttestationInterval = 25*time.Millisecond, cmp.Or(s.heads, c.AttestationInterval)
+			c.Systems[0].Poll, c.AttestationInterval = 25*time.Millisecond, cmp.Or(s.attestations, c.AttestationInterval)
 		}}
 		if s.noComments {
 			opts.Binding = strings.Replace(opts.Binding, "  comments:", "  # comments:", 1)

@@ -98,7 +98,7 @@ func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 		{"NOT_RECEIVED", func(_ *testing.T, c *rig.Company) { c.Stop() }, func(_ *testing.T, c *rig.Company) { c.Run() }},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			all := startSites(t, site{heads: fastAttestations}, site{heads: fastAttestations}, site{heads: fastAttestations})
+			all := startSites(t, site{attestations: fastAttestations}, site{attestations: fastAttestations}, site{attestations: fastAttestations})
 			acme, globex, initech := all[0], all[1], all[2]
 			share(t, "Printer", all...)
 			globex.WaitIdle() // its link follows its copy

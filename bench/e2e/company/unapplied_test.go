@@ -70,7 +70,7 @@ func TestRejectedChangeGetsNoPublicNote(t *testing.T) {
 }
 
 func TestEditorGetsOneNoteWhenAPartnerRefusesAnEdit(t *testing.T) {
-	all := startSites(t, site{binding: editNotes}, site{heads: fastAttestations, system: rejectUpdates()}, site{binding: editNotes})
+	all := startSites(t, site{binding: editNotes}, site{attestations: fastAttestations, system: rejectUpdates()}, site{binding: editNotes})
 	acme, globex := all[0], all[1]
 	share(t, "Printer", all...)
 	edit(t, acme, "1", "title", "Scanner")
@@ -94,7 +94,7 @@ func TestEditorGetsOneNoteWhenAPartnerRefusesAnEdit(t *testing.T) {
 
 func TestAuthorIsToldThatATicketWasRefused(t *testing.T) {
 	refusing := memory.Config{Faults: []memory.Fault{{Kind: memory.FailBefore, Class: connectors.ClassInvalid, Calls: []memory.Call{memory.CallCreate}}}}
-	all := startSites(t, site{binding: editNotes}, site{heads: fastAttestations, system: refusing})
+	all := startSites(t, site{binding: editNotes}, site{attestations: fastAttestations, system: refusing})
 	all[0].CreateTicket("Printer")
 	awaitNote(t, all[0], "This ticket did not reach Globex")
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/doctor"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -95,7 +96,7 @@ func reportDoctor(c *cobra.Command, strict bool, findings []*adminv1.Problem) er
 	result := render.Result{
 		OK: count[problem.Critical] == 0 && (!strict || count[problem.Warning] == 0),
 		Summary: fmt.Sprintf("%d ok, %s, %d failed, %d skipped",
-			count[problem.Passed], display.Count(count[problem.Warning], "warning"), count[problem.Critical], count[problem.Skipped]),
+			count[problem.Passed], admin.Count(count[problem.Warning], "warning"), count[problem.Critical], count[problem.Skipped]),
 		Result: lines,
 	}
 	if problem.Has(findings, doctor.CodeStopped) {

@@ -276,9 +276,9 @@ func (s *SyncState) count(linked uint32, notices []Notice) {
 	case linked == 0:
 		s.Summary = "No " + english.PluralWord(0, s.Noun(), "") + " yet"
 	case s.Tone == "ok":
-		s.Summary = inboxtext.Count(inSync, s.Noun()) + " in sync"
+		s.Summary = admin.Count(inSync, s.Noun()) + " in sync"
 	default:
-		s.Summary = inboxtext.Count(linked, s.Noun()) + " linked"
+		s.Summary = admin.Count(linked, s.Noun()) + " linked"
 	}
 	if needs > 0 {
 		s.Needs = humanize.Comma(int64(needs)) + english.PluralWord(int(needs), " needs you", " need you")
@@ -300,5 +300,5 @@ func JobTitle(n *names.Names, job *adminv1.Scan) string {
 	if job.Total == 0 {
 		return verb + "the existing " + english.PluralWord(0, noun, "")
 	}
-	return verb + inboxtext.Count(job.Total-min(job.Total, job.Counts.GetSkipped()), noun)
+	return verb + admin.Count(job.Total-min(job.Total, job.Counts.GetSkipped()), noun)
 }

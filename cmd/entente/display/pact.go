@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -38,11 +39,6 @@ func Join[S ~string](sites []S) string {
 	return strings.Join(lists.Strings(sites), ", ")
 }
 
-// StateName returns a state in lower-case words, such as "waiting for keys".
-func StateName(s adminv1.PactState) string {
-	return strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(s.String(), "PACT_STATE_")), "_", " ")
-}
-
 // IsOutdated reports whether the hub has revoked this agent, which then learns nothing about the pact.
 func IsOutdated(info *adminv1.PactInfo) bool {
 	return lists.ContainsBy(info.Notices, (*adminv1.PactNotice).GetCode, string(wire.ReasonAgentRevoked))
@@ -72,7 +68,7 @@ func DescribeState(info *adminv1.PactInfo) string {
 		adminv1.PactState_PACT_STATE_REMOVED:    "does not sync, because you were removed",
 		adminv1.PactState_PACT_STATE_NOT_LISTED: "does not list this installation's keys",
 	}[info.State]
-	return "sync " + info.Name + " " + cmp.Or(phrase, "is "+StateName(info.State))
+	return "sync " + info.Name + " " + cmp.Or(phrase, "is "+admin.PactStateName(info.State))
 }
 
 // Proposer names the site that has proposed v. If that site joins with v, it also names the inviter,

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -85,22 +86,14 @@ func ExplainPact(p *pact.Pact, key string) []string {
 
 func explainLimits(l pact.Limits) (s sentences) {
 	s.add(l.HistoryDays <= 0, "The sync server keeps no history of replaced values.")
-	s.add(l.HistoryDays > 0, "The sync server keeps replaced values for %s, and the members can read them.", Count(l.HistoryDays, "day"))
-	s.add(l.OpsPerSecond > 0, "Each member can send at most %s per second.", Count(l.OpsPerSecond, "change"))
+	s.add(l.HistoryDays > 0, "The sync server keeps replaced values for %s, and the members can read them.", admin.Count(l.HistoryDays, "day"))
+	s.add(l.OpsPerSecond > 0, "Each member can send at most %s per second.", admin.Count(l.OpsPerSecond, "change"))
 	s.add(l.BytesPerSecond > 0, "Each member can send at most %s per second.", size(int64(l.BytesPerSecond)))
-	s.add(l.Records > 0, "The sync has room for %s, including comments and attachments.", Count(l.Records, "record"))
-	s.add(l.Registers > 0, "The sync has room for %s.", Count(l.Registers, "field value"))
+	s.add(l.Records > 0, "The sync has room for %s, including comments and attachments.", admin.Count(l.Records, "record"))
+	s.add(l.Registers > 0, "The sync has room for %s.", admin.Count(l.Registers, "field value"))
 	s.add(l.StoredBytes > 0, "All members together can store at most %s on the sync server.", size(l.StoredBytes))
 	s.add(l.MemberStoredBytes > 0, "Each member can store at most %s on the sync server.", size(l.MemberStoredBytes))
 	return s
-}
-
-// Count returns n followed by the noun, with an "s" unless n is 1.
-func Count[N int | uint32](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // size uses the largest unit that needs no rounding, so that different limits never look alike.
@@ -145,7 +138,7 @@ func fieldRules(f *pact.Field) (s sentences) {
 	s.add(len(f.Share) > 0 && f.Type != pact.TypeComments, "Shares the person's %s.", Join(f.Share))
 	s.add(len(f.Share) > 0 && f.Type == pact.TypeComments, "Shares each author's %s.", Join(f.Share))
 	s.add(f.Required, "Must have a value.")
-	s.add(f.MaxLength > 0, "At most %s.", Count(f.MaxLength, "character"))
+	s.add(f.MaxLength > 0, "At most %s.", admin.Count(f.MaxLength, "character"))
 	s.add(f.Pattern != "", "Must match the pattern “%s”.", f.Pattern)
 	s.add(f.Default != "", "An empty field means “%s”.", f.Default)
 	s.add(f.Identifies, "Records of two sides that have a common element here are the same record.")

@@ -174,7 +174,7 @@ func LinkSummary(req *adminv1.ChangeLinkRequest, resp *adminv1.ChangeLinkRespons
 	case resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
 		return fmt.Sprintf("%s %s now %s", subject, verb, state)
 	}
-	return fmt.Sprintf("%s would be %s, which changes %s", subject, state, Count(len(resp.Changes), "field"))
+	return fmt.Sprintf("%s would be %s, which changes %s", subject, state, admin.Count(len(resp.Changes), "field"))
 }
 
 // CountReverts counts the fields that an undo does not skip.
@@ -194,5 +194,5 @@ func UndoSummary(resp *adminv1.UndoEditsResponse) string {
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
 		format = "reverted %s and skipped %d"
 	}
-	return fmt.Sprintf(format, Count(reverted, "field"), len(resp.Fields)-reverted)
+	return fmt.Sprintf(format, admin.Count(reverted, "field"), len(resp.Fields)-reverted)
 }

@@ -40,7 +40,7 @@ func SyncTitles(all []*Sync, names []string) string {
 	case len(names) == 0:
 		return "All syncs"
 	case len(names) > 1:
-		return Count(len(names), "sync")
+		return admin.Count(len(names), "sync")
 	}
 	if s := lists.Find(all, func(s *Sync) bool { return s.Name == names[0] }); s != nil {
 		return s.Title()
@@ -132,10 +132,10 @@ func Losses(ctx context.Context, api *admin.API, name string) (losses []string) 
 		return []string{"Edits that are on their way will not be delivered. They cannot be counted now."}
 	}
 	if n := Outbox(status, name); n > 0 {
-		losses = append(losses, Count(n, "edit")+" of yours will not be delivered.")
+		losses = append(losses, admin.Count(n, "edit")+" of yours will not be delivered.")
 	}
 	if erased, _ := api.ListErasures(ctx, &adminv1.ListErasuresRequest{Pact: name}); erased.GetTotal() > 0 {
-		losses = append(losses, "The reports and open tasks of "+Count(erased.Total, "erasure")+" are lost when the sync ends.")
+		losses = append(losses, "The reports and open tasks of "+admin.Count(erased.Total, "erasure")+" are lost when the sync ends.")
 	}
 	removal, _ := api.ProposeChange(ctx, &adminv1.SyncChange{Pact: name, Remove: adminv1.SyncChange_REMOVE_SYNC}) // it counts the partners' records
 	return append(losses, removal.GetNotes()...)

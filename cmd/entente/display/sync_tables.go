@@ -43,5 +43,5 @@ func CountTableConflicts(status *adminv1.AgentStatus, pact string) uint32 {
 
 // DescribeTableConflicts returns the sentence that follows the result of a verification if n conflicts are open.
 func DescribeTableConflicts(n uint32) string {
-	return "But a write was replaced in " + Count(n, "open conflict") + ", so equal values may still be wrong."
+	return "But a write was replaced in " + admin.Count(n, "open conflict") + ", so equal values may still be wrong."
 }

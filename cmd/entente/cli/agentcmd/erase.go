@@ -75,7 +75,7 @@ func (f *eraseFlags) run(c *Session, names []string) error {
 	} else if !yes && !f.dryRun {
 		e.write(c.ErrOrStderr())
 	}
-	count := display.Count(len(e.records), "record")
+	count := admin.Count(len(e.records), "record")
 	summary, next, exitCode := "preview only: nothing was changed", "", render.ExitDone
 	switch {
 	case len(e.records) == 0:
@@ -125,7 +125,7 @@ func (f *eraseFlags) plan(c *Session, names []string) (*erasure, error) {
 			continue
 		}
 		if err := f.addRecords(c, e, records); adminrpc.CodeOf(err) == "erase.denied" {
-			e.warnings, e.partial = append(e.warnings, fmt.Sprintf("%s cannot be erased: %v", display.Count(len(records), "record"), err)), true
+			e.warnings, e.partial = append(e.warnings, fmt.Sprintf("%s cannot be erased: %v", admin.Count(len(records), "record"), err)), true
 		} else if err != nil {
 			return nil, err
 		}

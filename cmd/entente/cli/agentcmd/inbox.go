@@ -177,7 +177,7 @@ func writeItem(w *render.Text, agent *Session, resp *adminv1.GetInboxItemRespons
 		writeItemRecord(w, agent, item, r, len(req.Records) > 0)
 	}
 	if resp.NextPageToken != "" {
-		fmt.Fprintf(w, "\n  and %s more; raise --limit to see them\n", display.Count(max(int(item.Changes)-len(resp.Records), 1), "change"))
+		fmt.Fprintf(w, "\n  and %s more; raise --limit to see them\n", admin.Count(max(int(item.Changes)-len(resp.Records), 1), "change"))
 	}
 	fmt.Fprintln(w)
 	for _, action := range item.Actions {
@@ -344,7 +344,7 @@ func describeResolved(item *adminv1.InboxItem, action adminv1.InboxAction, resp 
 	}
 	summary := render.OneLine(inboxtext.LabelOf(item, nil, action).Done)
 	if resp.Refused > 0 {
-		summary += " That was not possible for " + display.Count(resp.Refused, "change") + "."
+		summary += " That was not possible for " + admin.Count(resp.Refused, "change") + "."
 	}
 	return summary
 }

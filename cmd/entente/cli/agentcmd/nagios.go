@@ -9,7 +9,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -43,7 +42,7 @@ func checkAgents(agents *selector) error {
 		systems += len(status.Systems)
 		reports = append(reports, problem.Report{Name: status.Site + "/" + status.Agent, Problems: status.Problems, Measures: measuresOf(status)})
 	}
-	exitCode, err := problem.WriteNagios(out, display.Count(systems, "system")+" running", reports...)
+	exitCode, err := problem.WriteNagios(out, admin.Count(systems, "system")+" running", reports...)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -189,7 +188,7 @@ func planSummary(p *adminv1.Scan) string {
 	}
 	n := p.Outcome.Counts
 	text := fmt.Sprintf("%s: %d unchanged, %d changed, %d newly shared, %d linked, %d in the inbox, %d skipped",
-		display.Count(p.Done, "record"), n.Unchanged, n.Changed, n.Shared, n.Linked, n.Held, n.Skipped)
+		admin.Count(p.Done, "record"), n.Unchanged, n.Changed, n.Shared, n.Linked, n.Held, n.Skipped)
 	if n.Failed > 0 {
 		text += fmt.Sprintf(", %d unreadable", n.Failed)
 	}
@@ -233,7 +232,7 @@ func writeOutcome(w *render.Text, titles *names.Names, plan *adminv1.Scan) {
 		w.Row(fmt.Sprint("  ", e.Count), render.OrDash(e.Field), admin.PlanActionText(e.Action)+prefixed(": ", e.Action.Code), describeExamples(e.Examples, e.Count))
 	}
 	if outcome.ValidatedWrites > 0 {
-		fmt.Fprintf(w, "%s validated %s with its own dry run\n", system, display.Count(outcome.ValidatedWrites, "write"))
+		fmt.Fprintf(w, "%s validated %s with its own dry run\n", system, admin.Count(outcome.ValidatedWrites, "write"))
 	}
 	writeWarnings(w, outcome.Warnings)
 	for _, problem := range plan.Problems {
@@ -242,7 +241,7 @@ func writeOutcome(w *render.Text, titles *names.Names, plan *adminv1.Scan) {
 }
 
 func describeTotals(t *adminv1.PlanTotals) string {
-	text := fmt.Sprintf("create %s, change %s", display.Count(t.Creates, "record"), display.Count(t.Fields, "field"))
+	text := fmt.Sprintf("create %s, change %s", admin.Count(t.Creates, "record"), admin.Count(t.Fields, "field"))
 	for _, field := range lists.SortedKeys(t.Transitions) {
 		text += fmt.Sprintf(", change the %s of %d", field, t.Transitions[field])
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -24,10 +24,6 @@ func scansAt(agent *Session, items ...*adminv1.Scan) scans {
 	return scans{items: items, agents: slices.Repeat([]*Session{agent}, len(items))}
 }
 
-func isOpen(s *adminv1.Scan) bool {
-	return s.State == adminv1.Scan_STATE_RUNNING || s.State == adminv1.Scan_STATE_PAUSED
-}
-
 var errScanReplaced = errors.New("another one has replaced it")
 
 // awaitScans shows the progress of scans until all have ended, and updates them in place. If the user stops
@@ -35,12 +31,12 @@ var errScanReplaced = errors.New("another one has replaced it")
 func awaitScans(c *cobra.Command, all scans) error {
 	bar, ctx := render.NewProgress(c.ErrOrStderr()), c.Context()
 	defer bar.Clear()
-	for slices.ContainsFunc(all.items, isOpen) {
+	for slices.ContainsFunc(all.items, admin.IsOpenScan) {
 		done, total := 0, 0
 		for _, s := range all.items {
 			done, total = done+int(s.Done), total+int(s.Total)
 		}
-		bar.Update(time.Now(), done, total, describeWait(lists.Find(all.items, isOpen)))
+		bar.Update(time.Now(), done, total, describeWait(lists.Find(all.items, admin.IsOpenScan)))
 		time.Sleep(render.ProgressInterval)
 		if err := refreshScans(ctx, all); err != nil {
 			return cmp.Or(ctx.Err(), err)
@@ -51,7 +47,7 @@ func awaitScans(c *cobra.Command, all scans) error {
 
 func refreshScans(ctx context.Context, all scans) error {
 	for i, s := range all.items {
-		if !isOpen(s) {
+		if !admin.IsOpenScan(s) {
 			continue
 		}
 		now, err := all.agents[i].Scans(ctx, &adminv1.ListScansRequest{Name: s.System, Kind: s.Kind, Id: s.Id})
@@ -72,11 +68,11 @@ func describeWait(s *adminv1.Scan) string {
 	case s.State == adminv1.Scan_STATE_PAUSED:
 		return ", paused"
 	case s.WaitCode == "verify.awaiting_poll":
-		return fmt.Sprintf(", waiting for the next poll of %s, which may report %s", s.System, display.Count(s.Unsettled, "change"))
+		return fmt.Sprintf(", waiting for the next poll of %s, which may report %s", s.System, admin.Count(s.Unsettled, "change"))
 	case s.WaitCode != "" && s.WaitCode != "job.rate": // the rate limit is not a stall
 		return ", waiting for " + waitReason(s)
 	case s.Confirming:
-		return ", checking " + display.Count(s.Unsettled, "record") + " again"
+		return ", checking " + admin.Count(s.Unsettled, "record") + " again"
 	case s.Remaining != nil:
 		return fmt.Sprintf(", %s left", s.Remaining.AsDuration())
 	}

@@ -285,7 +285,7 @@ func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
 	}
 	for _, system := range s.Systems {
 		if n := system.PendingAttachments; n > 0 {
-			line("system %s: %s not transferred yet", system.System, display.Count(n, "attachment"))
+			line("system %s: %s not transferred yet", system.System, admin.Count(n, "attachment"))
 		}
 	}
 }

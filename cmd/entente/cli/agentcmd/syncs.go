@@ -84,7 +84,7 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 	case s.Pending() && (isActive || len(s.Partners) == 0):
 		out.State = "not started"
 	case !isActive:
-		out.State = display.StateName(s.Pact.State)
+		out.State = admin.PactStateName(s.Pact.State)
 	case problem.Worst(problems) == problem.Critical:
 		out.State = "interrupted"
 	case slices.ContainsFunc(status.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == s.Name && system.Pause != nil }):
@@ -232,7 +232,7 @@ func (d *syncDetails) addHistory(ctx context.Context, api *admin.API, s *display
 		return err
 	}
 	d.loads = lists.Filter(scans, func(one *adminv1.Scan) bool {
-		return one.Kind != adminv1.Scan_KIND_VERIFY && (one.Kind != adminv1.Scan_KIND_PLAN || isOpen(one))
+		return one.Kind != adminv1.Scan_KIND_VERIFY && (one.Kind != adminv1.Scan_KIND_PLAN || admin.IsOpenScan(one))
 	})
 	versions, err := api.Bindings(ctx)
 	if err != nil {
@@ -289,7 +289,7 @@ func (d *syncDetails) addRules(binding *adminv1.EditDraftResponse, side, sides i
 }
 
 func (d *syncDetails) write(w *render.Text) {
-	render.Linef(w, "%s: %s, %s linked", d.Title, d.State, display.Count(d.Linked, "record"))
+	render.Linef(w, "%s: %s, %s linked", d.Title, d.State, admin.Count(d.Linked, "record"))
 	for _, line := range d.Problems {
 		render.Linef(w, "! %s", line)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -279,7 +280,7 @@ func writeProposal(w *render.Text, titles *names.Names, proposal *adminv1.Propos
 		}
 	}
 	for _, p := range proposal.Previews {
-		fmt.Fprintf(w, "%s: of %s, %d would be shared, and %d would wait in the inbox\n", titles.System(p.System), display.Count(p.Read, "sampled record"), p.Shared, p.Held)
+		fmt.Fprintf(w, "%s: of %s, %d would be shared, and %d would wait in the inbox\n", titles.System(p.System), admin.Count(p.Read, "sampled record"), p.Shared, p.Held)
 		for _, sample := range p.Samples {
 			for _, f := range sample.Fields {
 				if f.Held || len(proposal.Changes) > 0 { // a change of the pact has no plan with examples

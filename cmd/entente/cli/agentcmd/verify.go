@@ -104,7 +104,7 @@ func (v *verifier) runCancel(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	return render.Done(c, "canceled "+display.Count(len(canceled.items), "check"), "", canceled.items)
+	return render.Done(c, "canceled "+admin.Count(len(canceled.items), "check"), "", canceled.items)
 }
 
 // awaitVerifications is awaitScans, with errors that say how to get the result.
@@ -113,7 +113,7 @@ func awaitVerifications(c *cobra.Command, all scans) error {
 	if err == nil || errors.Is(err, errScanReplaced) {
 		return err
 	}
-	i := slices.IndexFunc(all.items, isOpen)
+	i := slices.IndexFunc(all.items, admin.IsOpenScan)
 	resume := all.agents[i].CommandLine("verify", all.items[i].System, "--last")
 	if c.Context().Err() != nil { // exit code 0 would claim that all is equal
 		return errors.New("stopped waiting; the check continues, and its result is shown by: " + resume)
@@ -153,7 +153,7 @@ func runRepair(c *cobra.Command, all scans) (before []differenceRow, err error) 
 	if err := t.Flush(); err != nil {
 		return nil, err
 	}
-	if err := render.Confirm(c, "Sync "+display.Count(len(records), "record")+" like this? Holds and brakes apply as usual."); err != nil {
+	if err := render.Confirm(c, "Sync "+admin.Count(len(records), "record")+" like this? Holds and brakes apply as usual."); err != nil {
 		return nil, err
 	}
 	for i, v := range all.items {

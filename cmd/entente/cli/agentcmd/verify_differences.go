@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/display"
@@ -136,7 +137,7 @@ func explainDifference(row *differenceRow, d *adminv1.RecordDifference, agent *S
 	case d.Reason == "drifted":
 		row.Remedy = "The system changes the value when it is written. Change its rule or the mapping, or set the same value on both sides."
 	default:
-		row.Remedy = "The repair did not end it. See why with " + agent.CommandLine("record why") + " RECORD."
+		row.Remedy = "The repair did not end it. See why with " + agent.CommandLine("record trace") + " RECORD."
 	}
 }
 
@@ -176,7 +177,7 @@ func rowsOf(agent *Session, v *adminv1.Scan, record *adminv1.DifferingRecord) (r
 	}
 	if record.Omitted > 0 && len(rows) > 0 {
 		base.Outcome, base.Kind, base.Reason = rows[len(rows)-1].Outcome, "record", "more"
-		base.Detail = "the record has " + display.Count(record.Omitted, "further difference")
+		base.Detail = "the record has " + admin.Count(record.Omitted, "further difference")
 		rows = append(rows, base)
 	}
 	return slices.Compact(rows) // the elements of one set

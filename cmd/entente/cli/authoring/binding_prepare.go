@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/display"
 )
 
 // prepareFlags holds the flags of "config prepare".
@@ -76,7 +76,7 @@ func (f *prepareFlags) run(c *cobra.Command, _ []string) error {
 	}
 	render.PrintNotes(c, plan.Remarks)
 	out := prepareResult{Statements: append([]string{}, plan.All()...), Notes: plan.Remarks, Applied: f.apply}
-	summary := fmt.Sprintf("the database needs %s for pact %s", display.Count(len(plan.All()), "statement"), p.Name)
+	summary := fmt.Sprintf("the database needs %s for pact %s", admin.Count(len(plan.All()), "statement"), p.Name)
 	switch {
 	case len(plan.All()) == 0:
 		summary = fmt.Sprintf("the database needs no statement for pact %s", p.Name)
@@ -87,7 +87,7 @@ func (f *prepareFlags) run(c *cobra.Command, _ []string) error {
 		if err := plan.Apply(c.Context()); err != nil {
 			return render.EnvironmentError(fmt.Errorf("%w; run the command without --apply to print what is left, and give that to an administrator", err))
 		}
-		summary = fmt.Sprintf("ran %s for pact %s", display.Count(len(plan.All()), "statement"), p.Name)
+		summary = fmt.Sprintf("ran %s for pact %s", admin.Count(len(plan.All()), "statement"), p.Name)
 	}
 	if f.apply {
 		return render.Done(c, summary, "", &out)

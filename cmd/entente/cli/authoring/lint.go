@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -46,7 +46,7 @@ func (l lintResult) report(c *cobra.Command, ok bool) error {
 	if l.Findings == nil {
 		l.Findings = []yamlfile.Finding{}
 	}
-	summary := fmt.Sprintf("%s: %s, %s", display.Count(l.Documents, "document"), display.Count(l.Errors, "error"), display.Count(l.Warnings, "warning"))
+	summary := fmt.Sprintf("%s: %s, %s", admin.Count(l.Documents, "document"), admin.Count(l.Errors, "error"), admin.Count(l.Warnings, "warning"))
 	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: l}, render.ExitInvalid, func(w *render.Text) {
 		render.Findings(w, l.Findings)
 	})

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/display"
 )
 
 func newTest() *cobra.Command {
@@ -48,7 +48,7 @@ func newTest() *cobra.Command {
 func reportTests(c *cobra.Command, allRows bool, r Report) error {
 	ok := r.Failed == 0 && (!allRows || r.Untested == 0)
 	summary := fmt.Sprintf("%s of %s: %d failed; %d of %s used by a case",
-		display.Count(r.Cases, "case"), display.Count(len(r.Bindings), "binding"), r.Failed, r.Rows-r.Untested, display.Count(r.Rows, "table row"))
+		admin.Count(r.Cases, "case"), admin.Count(len(r.Bindings), "binding"), r.Failed, r.Rows-r.Untested, admin.Count(r.Rows, "table row"))
 	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: r}, render.ExitFailed, func(w *render.Text) {
 		writeReport(w, r)
 	})
@@ -63,7 +63,7 @@ func writeReport(w io.Writer, r Report) {
 				writeFailure(w, result)
 			}
 		}
-		fmt.Fprintf(w, "%s (%s): %s, %d failed\n", b.Binding, b.File, display.Count(len(b.Results), "case"), failed)
+		fmt.Fprintf(w, "%s (%s): %s, %d failed\n", b.Binding, b.File, admin.Count(len(b.Results), "case"), failed)
 		for _, row := range b.Coverage.Untested {
 			fmt.Fprintf(w, "  no case uses row %s of %s, %s:%d\n", row.Value, row.Field, row.File, row.Line)
 		}

@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/hub/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
@@ -69,7 +69,7 @@ func summarize(status *adminv1.GetHubStatusResponse) string {
 	if problem.NeedsAction(status.GetProblems()) {
 		verdict = "needs attention"
 	}
-	return fmt.Sprintf("hub %s %s: %s, leader %s", hub.GetHubId(), verdict, display.Count(len(hub.GetMembers()), "node"), render.OrDash(hub.GetLeader()))
+	return fmt.Sprintf("hub %s %s: %s, leader %s", hub.GetHubId(), verdict, english.Plural(len(hub.GetMembers()), "node", ""), render.OrDash(hub.GetLeader()))
 }
 
 // writeNagios prints the check, and returns an error that sets its exit code. failure is the error of the call.

@@ -4,8 +4,6 @@ import (
 	"maps"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -69,12 +67,6 @@ func (*view) Tone(p *adminv1.Problem) web.Tone {
 		return web.ToneWarn
 	}
 	return web.ToneInfo
-}
-
-// Sentence returns a problem's message as a sentence.
-func (*view) Sentence(p *adminv1.Problem) string {
-	first, size := utf8.DecodeRuneInString(p.Message)
-	return string(unicode.ToUpper(first)) + p.Message[size:] + "."
 }
 
 // Command returns the command line that goes with a problem.

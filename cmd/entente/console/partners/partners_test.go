@@ -324,7 +324,7 @@ func favorGlobex(p *pact.Pact) {
 
 func TestProposalShowsAllTerms(t *testing.T) {
 	a, c := setUp(t)
-	terms := []string{"the edit of globex wins", "delete it on all sides", "for 36525 days", "Deletes by globex", "All terms, as YAML", "history_days: 36525"}
+	terms := []string{"the edit of globex wins", "delete it on all sides", "for 36,525 days", "Deletes by globex", "All terms, as YAML", "history_days: 36525"}
 	a.info.Proposals = []*adminv1.PactVersion{ticketVersion(2, favorGlobex)}
 	c.Get("/partners/ops/proposals/hash2").Want(terms...).Want("for 30 days", "Changed by globex.")
 }

@@ -331,7 +331,7 @@ func TestInvitation(t *testing.T) {
 	title, _ := f.terms.Field("title")
 	title.Conflict, title.Default, title.Writers = pact.Prefer("globex"), hostile, []crdt.Site{"globex"}
 	f.terms.Limits.HistoryDays, f.terms.Deletes, f.terms.Unencrypted = pact.HistoryDaysMax, []crdt.Site{"globex"}, true
-	c.Get("/setup/invitation").Want("Invitation from globex", "the edit of globex wins", "for 36525 days", "Deletes by globex", "Encryption is off", `value="h1"`)
+	c.Get("/setup/invitation").Want("Invitation from globex", "the edit of globex wins", "for 36,525 days", "Deletes by globex", "Encryption is off", `value="h1"`)
 	if wantLocation(t, c.Post("/setup/invitation", "hash", "h0"), "/setup/connect?sync=ops"); f.accepted.GetHash() != "h0" {
 		t.Errorf("accepted %v, want the hash that was shown", f.accepted)
 	}

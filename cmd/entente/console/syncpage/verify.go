@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/cmd/entente/console/mapping"
@@ -45,7 +46,7 @@ func (p *pages) loadVerification(ctx context.Context, s *mapping.Sync) verificat
 		return v
 	}
 	pairs := &display.Pairs{}
-	if !slices.ContainsFunc(all, isRunning) {
+	if !slices.ContainsFunc(all, admin.IsOpenScan) {
 		pairs, err = display.CountPairs(ctx, lists.Map(all, func(scan *adminv1.Scan) display.Verification {
 			return display.Verification{Scan: scan, Agent: p.api}
 		}))
@@ -57,10 +58,6 @@ func (p *pages) loadVerification(ctx context.Context, s *mapping.Sync) verificat
 	v.scans = all
 	p.verifications.Store(s.Name, v)
 	return v
-}
-
-func isRunning(v *adminv1.Scan) bool {
-	return v.State == adminv1.Scan_STATE_RUNNING || v.State == adminv1.Scan_STATE_PAUSED
 }
 
 func summarizeVerifications(all []*adminv1.Scan, pairs *display.Pairs, n *names.Names) (v verification) {
