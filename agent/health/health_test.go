@@ -168,7 +168,7 @@ func TestABreakageIsOneProblemWithItsCauseWithinThreeMinutes(t *testing.T) {
 		"broken partner":      {func(a *agent) { a.pact.Partners[0].Syncing = false }, "warning partner.not_syncing", "globex"},
 		"unmapped value": {func(a *agent) {
 			a.Holds = []health.Holds{{System: "desk", Code: "value.unmapped", Field: "priority", Message: "no mapping", Since: start, Alerting: 1000}}
-		}, "warning value.unmapped", "1000 stopped changes of field priority: no mapping"},
+		}, "warning value.unmapped", "1,000 stopped changes of field priority: no mapping"},
 		"copy of an erased record": {func(a *agent) {
 			a.Holds = []health.Holds{{System: "desk", Code: "record.erased", Since: start, Alerting: 1}}
 		}, "warning record.erased", "1 erased record still in the system"},
