@@ -61,7 +61,7 @@ func TestConsoleSetsUpASyncInThePod(t *testing.T) {
 	wantText(t, strings.Join(strings.Fields(pod.exec("config", "show")), " "), "journal_days 7 ")
 	console = pod.visit()
 	console.post("/login/password", "name", "ana", "password", consolePassword)
-	wantText(t, console.get("/"), "Zendesk ⇄ Jira OPS")
+	wantText(t, console.get("/"), "Zendesk → Jira OPS")
 
 	// The partners' Service reaches the hub at the pod's address, which is not 127.0.0.1.
 	address := "127.0.0.2:" + pod.hubPort

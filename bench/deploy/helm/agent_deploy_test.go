@@ -105,7 +105,7 @@ func TestAgentChartSyncs(t *testing.T) {
 	wantText(t, pod.signIn().get("/setup"), "cannot write its configuration")
 	pod.await(pod.container.ReadinessProbe.HTTPGet.Path) // so that helm install --wait works before pairing
 
-	if out, err := pod.try("sync", "invite", "globex", "--from", "tracker:OPS"); err == nil || !strings.Contains(out, "--pact ticket -f -") {
+	if out, err := pod.try("sync", "invite", "globex", "--from", "tracker:OPS"); err == nil || !strings.Contains(out, "--pact ticket --save -") {
 		t.Fatalf("--from with read-only bindings: %v: %s", err, out)
 	}
 	code := rig.InvitationCode(pod.exec("sync", "invite", "globex"))
