@@ -143,6 +143,16 @@ func (w *world) differingRows(dumps map[*site]dump) (labels []string) {
 // checkIdle fails the test if a database is written or an op is sent during some 20 polls. Only an agent's
 // head is allowed, which follows the last change by up to 30 seconds, and which the other agent confirms.
 func (w *world) checkIdle() {
+	// An agent's last write removes its list of recent creates, up to a minute after the last create.
+	for s, table := range map[*site]string{w.old: "entente_correlations", w.new: "entente.correlations"} {
+		w.await("the last write of "+s.name, func() error {
+			left, err := query(s.db, "SELECT 1 FROM %s WHERE owner LIKE '%%/recent'", table)
+			if len(left) > 0 {
+				return errors.New("recent creates are still listed")
+			}
+			return err
+		})
+	}
 	state := func() string {
 		position, err := query(w.old.db, "SHOW BINARY LOGS")
 		must(w.t, err)
