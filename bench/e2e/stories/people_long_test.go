@@ -1,3 +1,5 @@
+//go:build servers && long
+
 package stories
 
 import (
