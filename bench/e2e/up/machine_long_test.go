@@ -64,9 +64,10 @@ func TestUpNeedsOneGigabyteAndReportsItsHub(t *testing.T) {
 		t.Errorf("the status mentions the disk:\n%s", status)
 	}
 
+	const filling = "Entente’s disk is filling up"
 	rig.Run(t, dir, "mount", "-o", "remount,size=400000000", dir)
 	rig.Eventually(t, "the hub's problem in the agent's status", func() error {
-		if status, _ := rig.Try(t, dir, in.binary, "status"); !strings.Contains(status, "the hub on this machine: ") {
+		if status, _ := rig.Try(t, dir, in.binary, "status"); !strings.Contains(status, filling) {
 			return errors.New(status)
 		}
 		return nil
@@ -76,7 +77,9 @@ func TestUpNeedsOneGigabyteAndReportsItsHub(t *testing.T) {
 	defer resp.Body.Close()
 	page, err := io.ReadAll(resp.Body)
 	must(t, err)
-	wantText(t, string(page), "he hub on this machine: ")
+	wantText(t, string(page), filling)
+	details, _ := rig.Try(t, dir, in.binary, "status", "--details")
+	wantText(t, details, "the hub on this machine: ")
 }
 
 // TestUpMovesToACluster follows "Grow from one machine" in docs/operate/hub.md.

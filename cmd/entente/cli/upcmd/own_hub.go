@@ -64,6 +64,8 @@ func (h *ownHub) Problems() (list []*adminv1.Problem) {
 		}
 		p = proto.CloneOf(p)
 		p.Message, p.Blocking = "the hub on this machine: "+p.Message, false
+		// The inbox would show the subject as the name of a system, but it is the name of the node.
+		p.Subject, p.Instance = "", p.Subject
 		p.Command = []string{"hub", "status", "-f", h.path(hubFile)}
 		list = append(list, p)
 	}
