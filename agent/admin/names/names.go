@@ -212,6 +212,13 @@ func (n *Names) Message(p *adminv1.Problem) string {
 	})
 }
 
+// Labeled returns the message of a problem after the name of its subject, as in "Jira OPS: list versions: unavailable".
+// A message that begins with that name does not get it twice.
+func (n *Names) Labeled(p *adminv1.Problem) string {
+	label := n.Subject(p) + ": "
+	return label + strings.TrimPrefix(n.Message(p), label)
+}
+
 // distinguish returns the titles of items, and adds a remark in parentheses to those that are equal. It is the first of
 // remarks that differs for all items with that title. The last must differ for all items.
 func distinguish[T any](items []T, titles []string, remarks ...func(T) string) []string {

@@ -122,6 +122,15 @@ func TestMessagesHaveNames(t *testing.T) {
 	}
 }
 
+func TestLabeledNamesTheSubjectOnce(t *testing.T) {
+	n := namesOf(usual, "s a jira escalate-to ticket project=OPS", "s b zendesk escalate-from ticket =")
+	for _, message := range []string{"unavailable", "a: unavailable", "system a: unavailable"} {
+		if got, want := n.Labeled(&adminv1.Problem{Subject: "a", Message: message}), "Jira OPS: unavailable"; got != want {
+			t.Errorf("%q: got %q, want %q", message, got, want)
+		}
+	}
+}
+
 func TestIDOfADisplayName(t *testing.T) {
 	n := namesOf(usual, "s a jira escalate-to ticket project=OPS", "s b zendesk escalate-from ticket =", "partner c jira mirror ticket project=OPS")
 	for name, want := range map[string]string{

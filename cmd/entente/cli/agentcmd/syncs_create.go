@@ -456,7 +456,7 @@ func checkSetup(c *Session, s *display.Sync) (*adminv1.Proposal, error) {
 		}
 	}
 	for _, one := range resp.Checks {
-		line := strings.TrimSuffix(s.Names.Subject(one)+": "+s.Names.Message(one)+"; "+one.Remedy, "; ")
+		line := strings.TrimSuffix(s.Names.Labeled(one)+"; "+one.Remedy, "; ")
 		if one.Severity == problem.Critical {
 			failures = append(failures, line)
 		} else if one.Severity == problem.Warning {
@@ -481,7 +481,8 @@ func (f *syncCreation) runTrial(c *Session, s *display.Sync) error {
 	}
 	var failures []string
 	for _, step := range steps {
-		line := strings.TrimSuffix(cmp.Or(s.Names.Subject(step), s.Title())+": "+s.Names.Message(step)+"; "+step.Remedy, "; ")
+		step.Subject = cmp.Or(step.Subject, s.Title())
+		line := strings.TrimSuffix(s.Names.Labeled(step)+"; "+step.Remedy, "; ")
 		c.PrintErrf("trial: %s\n", render.Printable(line))
 		if step.Severity == problem.Critical {
 			failures = append(failures, line)

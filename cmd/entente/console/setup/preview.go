@@ -195,7 +195,7 @@ func newCheckLine(n *names.Names, c *adminv1.Problem, named bool) checkLine {
 		problem.Warning: web.ToneWarn, problem.Critical: web.ToneBad,
 	}[c.Severity]}
 	if named {
-		line.Text = n.Subject(c) + ": " + strings.TrimSuffix(n.Message(c), ".") + "."
+		line.Text = strings.TrimSuffix(n.Labeled(c), ".") + "."
 	}
 	if !strings.Contains(c.Remedy, "entente ") { // the console has a page for each such command
 		line.Next = web.Sentence(c.Remedy)
