@@ -32,7 +32,9 @@ func TestFileThatCannotBeDownloadedBecomesAProblem(t *testing.T) {
 	for began := time.Now(); ; time.Sleep(10 * time.Second) {
 		out, err := in.Try("status", "--exit-code")
 		if err != nil {
-			wantText(t, out, "1 change waiting", "the file cannot be downloaded from this system: HTTP 500")
+			wantText(t, out, "A file cannot be downloaded from Jira OPS")
+			details, _ := in.Try("status", "--details")
+			wantText(t, details, "1 change waiting", "the file cannot be downloaded from this system: HTTP 500")
 			return
 		}
 		if time.Since(began) > 11*time.Minute {
