@@ -5,6 +5,7 @@ package multisite
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -103,7 +104,12 @@ func (d *differences) compareLabels(where, observed string, entered []string) {
 	}
 }
 
-// compareComments allows a byline before a comment, and internal notes by the agent.
+// replacedNote matches the agent's note about an edit that has lost a conflict. It does not match a copy of that note in another
+// system, because a copy begins with a byline.
+var replacedNote = regexp.MustCompile(`^(The|[\w ]+'s) change to [\w ]+ was replaced\. `)
+
+// compareComments allows a byline before a comment, and the agent's notes. These must be internal, except that a system without
+// internal comments gets the note about a replaced edit as an ordinary comment.
 func (d *differences) compareComments(where string, s *site, observed []simkit.Comment, e *expected) {
 	remove := func(match func(simkit.Comment) bool) int {
 		before := len(observed)
@@ -122,11 +128,14 @@ func (d *differences) compareComments(where string, s *site, observed []simkit.C
 			d.wantOnce(remove(func(c simkit.Comment) bool { return c.Internal && c.Text == text }), fmt.Sprintf("%s: %q", where, text))
 		}
 	}
+	var hasInternal bool
+	s.Use(func(t simkit.Tracker) { _, hasInternal = t.(simkit.NoteTaker) })
 	for i, c := range observed {
+		isNote := c.Internal || !hasInternal && replacedNote.MatchString(c.Text)
 		switch {
 		case strings.Contains(c.Text, "confidential"):
 			d.leaked = append(d.leaked, fmt.Sprintf("%s has %q", where, c.Text))
-		case !c.Internal || slices.Contains(observed[:i], c):
+		case !isNote || slices.Contains(observed[:i], c):
 			d.duplicated = append(d.duplicated, fmt.Sprintf("%s has the unknown or repeated comment %q", where, c.Text))
 		}
 	}

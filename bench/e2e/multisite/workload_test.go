@@ -42,6 +42,11 @@ func ticketsOf(t simkit.Tracker) []simkit.Ticket {
 func (s *site) choices(field string) (values []string) {
 	var seen []string
 	for _, v := range enums[field] {
+		// Any reply sets JSM's status "Waiting for support", so it stands for both open and in_progress. Work that has begun
+		// therefore stays in progress elsewhere when a request returns to that status.
+		if s.Definition.Connector == "jsm" && v == "open" {
+			continue
+		}
 		if local := s.Definition.Terms.Local(field, v); !slices.Contains(seen, local) {
 			seen, values = append(seen, local), append(values, v)
 		}
