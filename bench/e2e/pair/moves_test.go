@@ -133,7 +133,7 @@ func (p fixture) testMerge(t *testing.T) {
 		return p.isHeld(pair.Globex, ticket.Key, "record.merged_here") && p.isHeld(pair.Acme, issue.Key, "record.merged_elsewhere")
 	})
 	p.wantOutput(t, pair.Acme, "inbox --all -o wide", "record.merged_elsewhere")
-	p.wantOutput(t, pair.Acme, "status", "--details")
+	p.wantOutput(t, pair.Acme, "status", "An issue was merged into another in globex")
 	p.wantOutput(t, pair.Acme, "record trace "+issue.Key, "was merged into")
 	p.wantOutput(t, pair.Globex, "inbox --all -o wide", "record.merged_here")
 
