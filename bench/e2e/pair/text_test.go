@@ -4,7 +4,6 @@ package pair_test
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -35,9 +34,8 @@ func (p fixture) testOrder(t *testing.T) {
 		t.Fatalf("comments = %q", ticket.Comments)
 	}
 	for i, got := range ticket.Comments {
-		want := fmt.Sprintf(`^%s \(acme, \d{4}-\d\d-\d\d \d\d:\d\d UTC\):\n\nnote %d$`, p.Redmine.Human.Name, i+1)
-		if !regexp.MustCompile(want).MatchString(got) {
-			t.Errorf("comment %q does not match %s", got, want)
+		if want := fmt.Sprintf("%s (Acme): note %d", p.Redmine.Human.Name, i+1); got != want {
+			t.Errorf("comment %d is %q, want %q", i+1, got, want)
 		}
 	}
 }
