@@ -188,6 +188,22 @@ func renderAll(t *testing.T, texts []string) map[Format][]rendering {
 // relativeURL matches a link or an image whose URL has no scheme.
 var relativeURL = regexp.MustCompile(`(href|src)="[^":]*(["/?#])`)
 
+var (
+	openingFence = regexp.MustCompile("\\A(?:```+ *([^`\n]+)|~~~+ *([^~\n].*))\n")
+	languageName = regexp.MustCompile(`^[\w+#.-]* *$`)
+)
+
+// withCodeBelowFence returns the text that the author means if it begins with code on the opening line of a fence.
+// GitHub hides that code, but a copy must keep it as the first line of the block.
+func withCodeBelowFence(text string) string {
+	m := openingFence.FindStringSubmatch(text)
+	if m == nil || languageName.MatchString(m[1]+m[2]) {
+		return text
+	}
+	start := len(m[0]) - len(m[1]+m[2]+"\n")
+	return text[:start] + "\n" + text[start:]
+}
+
 // corpusStats are the counts of one corpus.
 type corpusStats struct {
 	complete, invalidADF int
@@ -198,7 +214,7 @@ type corpusStats struct {
 }
 
 func (n *corpusStats) add(t *testing.T, c corpus, text string, rendered func(Format) rendering) {
-	reference := renderInGitHub(t, text, c.autolink, "--unsafe")
+	reference := renderInGitHub(t, withCodeBelowFence(text), c.autolink, "--unsafe")
 	want, losesWord := meaningOfHTML(t, reference), false
 	hasHTML := strings.Contains(text, "<") && strings.Contains(renderInGitHub(t, text, c.autolink), "<!-- raw HTML omitted -->")
 	isEligible := !hasHTML && !relativeURL.MatchString(reference)
