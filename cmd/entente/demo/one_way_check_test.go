@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
@@ -71,9 +72,13 @@ func (o *oneWayCheck) comment(t *expectedThread, text string) error {
 // edit sets a field, given by the pact's name and value.
 func (o *oneWayCheck) edit(t *expectedThread, field, text string) (err error) {
 	inWords := func(name string) string { return strings.ToUpper(name[:1]) + name[1:] }
+	local := o.source.terms.Local(field, text)
+	if o.source.entersCloseNotes(fieldMap{field: local}) {
+		t.replies = append(t.replies, servicenowsim.CloseNotes)
+	}
 	t.replies = append(t.replies, inWords(field)+": "+inWords(text))
 	o.source.server.Use(func(tracker simkit.Tracker) {
-		err = tracker.Edit(t.key, fieldMap{field: o.source.terms.Local(field, text)})
+		err = tracker.Edit(t.key, fieldMap{field: local})
 	})
 	return err
 }

@@ -25,9 +25,14 @@ type expectedTicket struct {
 
 // noteResolution records the close notes that a user on one side enters together with the local fields.
 func (t *expectedTicket) noteResolution(s *company, side int, local fieldMap) {
-	if s.server.Definition.Name == "servicenow" && local["status"] == "Resolved" {
+	if s.entersCloseNotes(local) {
 		t.closeNotes[side] = []string{servicenowsim.CloseNotes}
 	}
+}
+
+// entersCloseNotes reports whether a user who sets the local fields must also enter close notes.
+func (s *company) entersCloseNotes(local fieldMap) bool {
+	return s.server.Definition.Name == "servicenow" && local["status"] == "Resolved"
 }
 
 // translate returns the local values that a user on this side enters to set fields, and their
