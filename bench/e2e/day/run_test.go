@@ -23,7 +23,7 @@ var (
 	seed     = flag.Uint64("seed", 1, "seed of the actions")
 	length   = flag.Int("actions", 0, "number of actions for each pair of systems, instead of the default")
 	patience = flag.Duration("patience", 2*time.Minute, "how long to wait for a missing change, after the systems have stopped changing")
-	keep     = flag.String("keep", "", "directory in which to keep each agent's log, binding and traces of failed tickets")
+	keep     = flag.String("keep", "", "directory in which to keep each agent's log, binding and traces of failed tickets and conflicts")
 )
 
 // quietTime is how long both systems must stay unchanged before a round ends. It exceeds the default poll.
@@ -162,6 +162,10 @@ func (r *run) observeAgents() (busy bool) {
 		must(err)
 		for _, conflict := range conflicts { // both agents list each
 			r.inbox[conflict.GetRecord()+conflict.GetField()] = fmt.Sprintf("conflict of the field %q %s", conflict.GetField(), conflict.GetOverwritten())
+			if *keep != "" {
+				trace, _ := rig.Try(r, c.Agent.Dir, binary, "record", "trace", conflict.GetRecord()) // the output has the error
+				r.keepFile(c.Name+"-conflict-"+conflict.GetRecord()+".txt", trace)
+			}
 		}
 		status, err := c.API.Status(r.Context())
 		must(err)
