@@ -156,7 +156,7 @@ func TestValidateRejectsInvalidOps(t *testing.T) {
 		"no stamp":        func(o *crdt.Op) { o.Stamp = 0 },
 		"last stamp":      func(o *crdt.Op) { o.Stamp = crdt.StampMax },
 		"no evidence":     func(o *crdt.Op) { o.Evidence.Class = 0 },
-		"new evidence":    func(o *crdt.Op) { o.Evidence.Class = crdt.EvidenceShadowDigest + 1 },
+		"new evidence":    func(o *crdt.Op) { o.Evidence.Class = crdt.EvidenceReaction + 1 },
 		"no value":        func(o *crdt.Op) { o.Value = nil },
 	}
 	for name, corrupt := range bad {

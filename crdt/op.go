@@ -26,7 +26,7 @@ type Base struct {
 	Origin Position
 }
 
-// EvidenceClass is the source of an edit's time. Lower classes are more precise.
+// EvidenceClass is the source of an edit's time. Among the first four classes, a lower class is more precise.
 type EvidenceClass uint8
 
 // Evidence classes. Zero is invalid, so that an unset class is detected.
@@ -38,6 +38,9 @@ const (
 
 	// EvidenceShadowDigest marks an op that is no edit, and only replaces a shadow digest of its agent.
 	EvidenceShadowDigest EvidenceClass = 5
+	// EvidenceReaction marks a change that a system's rule has made because of its agent's write. The change is dated at the edit
+	// that the agent wrote.
+	EvidenceReaction EvidenceClass = 6
 )
 
 func (c EvidenceClass) String() string {
@@ -52,6 +55,8 @@ func (c EvidenceClass) String() string {
 		return "poll"
 	case EvidenceShadowDigest:
 		return "shadow digest"
+	case EvidenceReaction:
+		return "reaction"
 	}
 	return fmt.Sprintf("evidence(%d)", uint8(c))
 }
@@ -116,7 +121,7 @@ func (o *Op) Validate() error {
 		return fmt.Errorf("op %s: seqs begin at 1", o.ID())
 	case o.Stamp == 0 || o.Stamp == StampMax:
 		return fmt.Errorf("op %s: stamp %s is reserved", o.ID(), o.Stamp)
-	case o.Evidence.Class < EvidenceHistory || o.Evidence.Class > EvidenceShadowDigest:
+	case o.Evidence.Class < EvidenceHistory || o.Evidence.Class > EvidenceReaction:
 		return fmt.Errorf("op %s: unknown evidence class %d", o.ID(), o.Evidence.Class)
 	case len(o.Value) == 0:
 		return fmt.Errorf("op %s: missing value (encode an empty field as null)", o.ID())

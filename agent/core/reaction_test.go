@@ -425,3 +425,39 @@ func TestReactionLosesToAnEarlierConcurrentEdit(t *testing.T) {
 	acme.wantField(a, "assignee", ana)
 	globex.wantField(b, "assignee", ana)
 }
+
+// A user comments on a ticket, and puts it on hold a moment later. Meanwhile, the comment has set off a rule in the other system.
+func TestReactionThatLosesNeedsNoDecision(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		caps      connectors.Capabilities
+		conflicts int
+	}{
+		"the history shows the rule":    {memory.All(), 0},
+		"a user may have made the edit": {withoutHistory(), 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, acme, globex := newTicketWorld(t, c.caps, "", trigger(memory.CallAddEntry, "status", "open"))
+			a, b := w.share("status", "new")
+			w.now += 5000
+			acme.addComment(a, "hello")
+			acme.observe(a)
+			w.now += 1000
+			acme.edit(a, "status", "waiting")
+			for acme.publish() || globex.feed() || globex.work() || globex.publish() {
+				continue
+			}
+			w.runUntilIdle()
+			if lost := w.losers(); len(lost) != 1 || lost[0] != "open" {
+				t.Fatalf("the hub keeps the replaced values %q, want the rule's", lost)
+			}
+			acme.wantField(a, "status", "waiting")
+			globex.wantField(b, "status", "waiting")
+			for _, s := range w.sites {
+				if open := s.openConflicts(); len(open) != c.conflicts {
+					t.Errorf("%d open conflicts, want %d", len(open), c.conflicts)
+				}
+			}
+		})
+	}
+}

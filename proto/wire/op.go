@@ -43,7 +43,7 @@ func appendOps(buffer []crdt.Op, pact crdt.Pact, changes []byte, limit int) ([]c
 			return nil, Errorf(ReasonOpMalformed, "op %d belongs to pact %q instead of %s", i, o.Key.Pact, pact)
 		case o.Key.Type == "", o.Key.Field == "":
 			return nil, Errorf(ReasonOpMalformed, "op %d has no type or field", i)
-		case o.Evidence.Class > crdt.EvidenceShadowDigest:
+		case o.Evidence.Class > crdt.EvidenceReaction:
 			return nil, Errorf(ReasonOpMalformed, "op %d: unknown evidence class %d", i, o.Evidence.Class)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // merge the two values, or ask an operator. A conflict record is the register in which the hub keeps a losing op.
 
 // ReceiveConflict handles a conflict record from the feed. If the losing edit is this agent's, it enqueues
-// the affected record. It hides the conflicts from before this site joined.
+// the affected record. It hides the conflicts from before this site joined, and those that a rule's reaction has lost.
 func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
 	c, err := crdt.DecodeConflict(&r.Op)
 	p := t.Config.View(r.Op.Key.Pact, r.Op.Key.Type)
@@ -29,12 +29,19 @@ func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
 		// The conflict concerns only the sites that were members before this site joined.
 		return localfeed.HideConflict(t.Tx, r.Op.Key)
 	}
+	field, ok := p.Field(c.Loser.Key.Field)
+	newestWins := ok && plan.NewestWins(field)
+	if newestWins && c.Loser.Evidence.Class == crdt.EvidenceReaction {
+		// No user's edit was replaced. For example, a rule started a ticket that the agent had assigned, while the user who assigned
+		// the ticket put it on hold.
+		return localfeed.HideConflict(t.Tx, r.Op.Key)
+	}
 	// Only the losing agent applies a policy, and only to the fields of a record, not to its entries.
 	if r.Op.Key.Type != p.Record || !t.IsOwnAuthor(c.Loser.Author) {
 		return nil
 	}
 	// For the policies other than "newest", plan.ResolveConflicts closes the holds.
-	if field, ok := p.Field(c.Loser.Key.Field); ok && plan.NewestWins(field) && c.State != crdt.ConflictOpen {
+	if newestWins && c.State != crdt.ConflictOpen {
 		if err := closeConflictHolds(t, &c.Loser); err != nil {
 			return err
 		}

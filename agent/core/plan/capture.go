@@ -362,6 +362,10 @@ func checkAndEmitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *ch
 	// An automation's reaction to the agent's write is dated at its cause, so that a user's edit from the same action wins.
 	if at, ok := p.pass.backdated[f]; ok {
 		when.At = at
+		// Only the history proves that no user made the change. If such a change loses a conflict, nobody is asked to decide.
+		if last, _ := lastChangeOf(p, f); last.Actor.Automation {
+			when.Class = crdt.EvidenceReaction
+		}
 	}
 	reportSharedAccount(p, f)
 	if !p.Sys.Binding.Receives(f) && compareVersion(c.want, sh.Version) == VersionNewer {

@@ -44,6 +44,7 @@ func TimeSource(e *adminv1.TraceEvent) string {
 	return map[string]string{
 		"history": " (time from the system's history)", "commit": " (time of the record's last change)",
 		"webhook": " (time of the webhook)", "poll": " (time of the poll that found it)",
+		"reaction": " (time of the edit that set off the rule)",
 	}[e.Evidence]
 }
 
