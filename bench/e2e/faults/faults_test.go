@@ -56,7 +56,7 @@ func TestJiraWithRedmine(t *testing.T) {
 		},
 		tracker: redmineTracker{redmine},
 		choices: map[string][]choice{
-			"status":   {{"To Do", "1"}, {"In Progress", "2"}, {"Done", "3"}},
+			"status":   {{"To Do", "1"}, {"In Progress", "2"}, {"Done", "5"}},
 			"priority": {{"Low", "1"}, {"Medium", "2"}, {"High", "3"}, {"Highest", "4"}},
 		},
 	}
