@@ -156,6 +156,12 @@ func (*fakeAgent) CheckRecord(_ context.Context, req *adminv1.CheckRecordRequest
 			BindingFile: "bindings/jira.yaml", Match: "size(it.labels) == 1",
 		}}, nil
 	}
+	if req.Record == "OPS-4" {
+		return &adminv1.CheckRecordResponse{Result: &adminv1.SyncRecordResponse{
+			LocalRecord: &adminv1.LocalRecord{System: "jira", Number: "OPS-4"},
+			Holds:       []*adminv1.Hold{{System: "jira", Code: "brake.create_out", Outgoing: true, Item: "0a1b2c3d"}},
+		}}, nil
+	}
 	if req.Record != "OPS-2" {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "no such record")
 	}
@@ -243,6 +249,11 @@ func TestRecordPage(t *testing.T) {
 func TestUnsharedRecordShowsTheCondition(t *testing.T) {
 	c, _ := newClient(t)
 	c.Get("/records/view?record=OPS-3&system=jira").Want("size(it.labels) == 1", `href="/mappings/jira"`).WantNot("jira.yaml")
+}
+
+func TestUnsharedRecordLeadsToItsItemInTheInbox(t *testing.T) {
+	c, _ := newClient(t)
+	c.Get("/records/view?record=OPS-4&system=jira").Want("It waits in the inbox.", `href="/inbox/0a1b2c3d`)
 }
 
 func TestPartnerNoLongerSyncs(t *testing.T) {
