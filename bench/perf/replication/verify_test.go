@@ -54,7 +54,7 @@ func (r *round) verify(agent *rig.Server) (took time.Duration, peakMB float64) {
 	start := time.Now()
 	out := agent.Entente("verify")
 	took, peakMB = time.Since(start), peak()
-	if want := fmt.Sprintf("%d rows in sync.", r.items.rows); !strings.HasPrefix(strings.ReplaceAll(out, ",", ""), want) {
+	if want := fmt.Sprintf("%d items in sync.", r.items.rows); !strings.HasPrefix(strings.ReplaceAll(out, ",", ""), want) {
 		r.Fatalf("want %q in:\n%s", want, out)
 	}
 	return took, peakMB
