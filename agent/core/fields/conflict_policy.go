@@ -18,7 +18,7 @@ import (
 // merge the two values, or ask an operator. A conflict record is the register in which the hub keeps a losing op.
 
 // ReceiveConflict handles a conflict record from the feed. If the losing edit is this agent's, it enqueues
-// the affected record. It hides the conflicts from before this site joined, and those that a rule's reaction has lost.
+// the affected record. It hides the conflicts from before this site joined, and the conflicts that a rule's reaction has lost.
 func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
 	c, err := crdt.DecodeConflict(&r.Op)
 	p := t.Config.View(r.Op.Key.Pact, r.Op.Key.Type)
