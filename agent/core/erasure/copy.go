@@ -158,7 +158,7 @@ func IsCopy(tx store.Tx, cfg *model.Config, system string, rec *connectors.Recor
 		return false, err
 	}
 	c, err := LoadCopy(t, system, rec.Key)
-	return c != nil && !c.IsReplacedBy(&t.Env, &plan.Context{Rec: rec}), err
+	return c != nil && !c.IsReplacedBy(&t.Env, &plan.Context{View: plan.View{Rec: rec}}), err
 }
 
 // LoadCopy returns the facts about the copy with a local key, or nil if the local record is no copy or was released.

@@ -38,10 +38,9 @@ func LoadByRef(t *txn.Txn, system string, ref model.IntentRef) (*plan.Intent, er
 	return in, nil
 }
 
-// StartWrite stores a new intent and adds its Write effect. attempts counts the earlier failures of the work item, so that the
-// backoff keeps growing if this write fails too. u is nil unless the write could overwrite a user's edit unnoticed.
-func StartWrite(t *txn.Txn, system string, attempts uint64, in *plan.Intent, w connectors.Write, u *effect.Unguarded) error {
-	if err := Add(t, system, attempts, in); err != nil {
+// StartWrite stores a new intent and adds its Write effect. u is nil unless the write could overwrite a user's edit unnoticed.
+func StartWrite(t *txn.Txn, system string, in *plan.Intent, w connectors.Write, u *effect.Unguarded) error {
+	if err := Add(t, system, in); err != nil {
 		return err
 	}
 	e := effect.Write{System: system, Intent: in.Ref(), Write: w, Entry: in.Child, Unguarded: u}
@@ -58,9 +57,9 @@ func StartWrite(t *txn.Txn, system string, attempts uint64, in *plan.Intent, w c
 }
 
 // Add assigns an ID to a new intent and stores it.
-func Add(t *txn.Txn, system string, attempts uint64, in *plan.Intent) error {
+func Add(t *txn.Txn, system string, in *plan.Intent) error {
 	t.Self.NextIntent++
-	in.ID, in.State, in.CalledMillis, in.Attempts = t.Self.NextIntent, plan.IntentInFlight, t.Now, attempts
+	in.ID, in.State, in.CalledMillis = t.Self.NextIntent, plan.IntentInFlight, t.Now
 	if err := t.SaveIdentity(); err != nil {
 		return err
 	}

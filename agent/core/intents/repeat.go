@@ -21,11 +21,11 @@ import (
 
 // StartDeltas is StartWrite for an update that only adds to numbers, in a system with
 // Capabilities.IdempotentDeltas. Each field of the intent has one local value.
-func StartDeltas(t *txn.Txn, system string, attempts uint64, in *plan.Intent) error {
+func StartDeltas(t *txn.Txn, system string, in *plan.Intent) error {
 	// The generation and the time distinguish the intents of a store from those of its backup.
 	sum := sha256.Sum256(fmt.Appendln(nil, t.Author(), t.Self.Generation, t.Self.NextIntent, t.Now, system, in.Record))
 	in.Correlation = hex.EncodeToString(sum[:16])
-	return StartWrite(t, system, attempts, in, deltaWrite(in), nil)
+	return StartWrite(t, system, in, deltaWrite(in), nil)
 }
 
 // deltaWrite returns the write of an intent from StartDeltas. It is not conditional on the record's revision, because deltas

@@ -228,7 +228,7 @@ func startCreate(p *CreateInput, in *plan.Intent) {
 // planCreate returns the intent for a create, or nil if the create has to wait. It opens holds for
 // the fields that cannot be written.
 func planCreate(p *CreateInput) *plan.Intent {
-	plan.ExpandSets(p.Fields)
+	p.View = plan.ExpandSets(p.Fields)
 	planned := plan.Create(p.Fields)
 	if planned.Len() == 0 {
 		return nil

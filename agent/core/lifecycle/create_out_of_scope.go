@@ -77,7 +77,7 @@ func HoldOutOfScope(p *plan.FieldPlanner, id crdt.RecordID, a plan.Admission, si
 func siblingOf(p *plan.Planner, claims map[string]plan.Claim) string {
 	for _, name := range p.Sys.Siblings {
 		claim, known := claims[name]
-		if known && !p.Rec.Deleted && plan.Admit(&plan.Context{Sys: p.Config.Systems[name], Rec: p.Rec}, claim).Verdict == plan.Admitted {
+		if known && !p.Rec.Deleted && plan.Admit(&plan.Context{View: plan.View{Sys: p.Config.Systems[name], Rec: p.Rec}}, claim).Verdict == plan.Admitted {
 			return name
 		}
 	}

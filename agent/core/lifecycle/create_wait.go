@@ -238,7 +238,7 @@ func awaitDecision(p *CreateInput, life *crdt.Register) bool {
 	}
 	key := s.Matches[0].Key
 	p.Do(plan.ForgetExisting{Key: key})
-	p.Link(key, p.Self.Generation)
+	p.Link(p.ID, key, p.Self.Generation)
 	p.Journal(p.ID, journal.Line{Kind: journal.Linked, Note: "linked to " + string(key)})
 	p.Do(plan.PublishPlainLink)
 	p.Enqueue(model.KeyItem(key))

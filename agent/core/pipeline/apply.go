@@ -31,14 +31,12 @@ import (
 // maxRecent is the number of recently changed records that a system keeps for plan.RecheckSoon.
 const maxRecent = 8
 
-// apply makes the changes that a stage has planned. No other function changes the store on behalf of
-// the rules.
-func apply(r *run) error {
-	actions, edited, err := r.Finish()
+// apply calls a stage, and makes the changes that the stage has planned. No other function changes the store on behalf of the rules.
+func apply(r *run, stage func()) error {
+	actions, edited, err := r.Plan(stage)
 	if err != nil || len(actions) == 0 {
 		return err
 	}
-	linked := r.Shadow != nil
 	// The stage's ops enter the outbox first. They are already sealed with their sequence numbers, so an op that another action
 	// adds must come after them.
 	for _, a := range actions {
@@ -59,7 +57,7 @@ func apply(r *run) error {
 	r.t.SpendBytes(max(0, r.SpentBytes-r.t.Spent()))
 	// The facts about these records are now outdated, and are loaded again before the next stage.
 	r.stale = append(append(r.stale, edited...), r.ID)
-	if linked {
+	if r.Shadow != nil {
 		r.Shadow, err = r.t.LoadShadow(r.System, r.ID)
 	}
 	return err
@@ -125,11 +123,12 @@ func applyAction(r *run, action plan.Action) error {
 
 	case plan.StartWrite:
 		if a.Deltas {
-			return intents.StartDeltas(t, system, r.Attempts, a.Intent)
+			return intents.StartDeltas(t, system, a.Intent)
 		}
-		return intents.StartWrite(t, system, r.Attempts, a.Intent, a.Write, a.Unguarded)
+		return intents.StartWrite(t, system, a.Intent, a.Write, a.Unguarded)
 	case plan.AddWrite:
-		if err := intents.Add(t, system, r.Attempts, a.Intent); err != nil || !a.InDoubt {
+		a.Intent.Attempts = r.Attempts
+		if err := intents.Add(t, system, a.Intent); err != nil || !a.InDoubt {
 			return err
 		}
 		return intents.MarkInDoubt(t, system, a.Intent)
@@ -161,6 +160,7 @@ func applyAction(r *run, action plan.Action) error {
 		if err != nil {
 			return err
 		}
+		r.Shadow = sh // the stage's further actions concern the linked record
 		return setShadow(r, sh, a.Shadow)
 	case plan.LinkCreated:
 		return links.LinkCreated(t, system, a)
@@ -183,6 +183,11 @@ func applyAction(r *run, action plan.Action) error {
 		})
 	case plan.Unfollow:
 		return withShadow(r, id, func(sh *shadow.Record) error { return links.Unfollow(t, system, sh, a.Reason) })
+	case plan.Exclude:
+		return shadow.MarkUnlinked(t.Tx, system, a.Record, r.Rec.Key)
+	case plan.DropLeftovers:
+		_, err := shadow.DropLeftoverEntries(t.Tx, system, a.Record)
+		return err
 	case plan.MarkUnshared:
 		return record.MarkUnshared(t, system, a.Record)
 	case plan.Merge:
@@ -242,9 +247,6 @@ func applyTask(r *run, task plan.Task) error {
 		return waits.EnqueueInOtherSystems(t, system, r.Pact, id)
 	case plan.DropSuspended:
 		return intents.DropSuspended(t, system, id)
-	case plan.DropLeftovers:
-		_, err := shadow.DropLeftoverEntries(t.Tx, system, id)
-		return err
 	case plan.InvalidateRead:
 		return waits.InvalidateRead(t, system, r.Rec.Key)
 	case plan.RecheckSoon:
@@ -256,8 +258,6 @@ func applyTask(r *run, task plan.Task) error {
 		return withLink(r, links.EmitIfMissing)
 	case plan.PublishNullLink:
 		return links.EmitNullLink(t, system, r.Shadow.ID)
-	case plan.Exclude:
-		return shadow.MarkUnlinked(t.Tx, system, id, r.Rec.Key)
 
 	case plan.ForgetMerge:
 		return links.ForgetMerge(t, system, id)

@@ -32,7 +32,7 @@ import (
 // syncRecord stops after any stage that leaves the record without a link.
 func syncRecord(r *run, link stages.NewLink) {
 	if r.Shadow == nil {
-		if link = runStage(r, identify, loadIdentify(r)); !r.isLinked() {
+		if link = identify(r); !r.isLinked() {
 			return
 		}
 	}
@@ -41,6 +41,7 @@ func syncRecord(r *run, link stages.NewLink) {
 	if !r.isLinked() || confirmed.Mode == stages.Ignored {
 		return
 	}
+	r.View = confirmed.View // the later stages and their loaders see the record as Confirm has prepared it
 	captured := runStage(r, stages.Capture, loadCapture(r, &confirmed, link.Existing))
 	if !r.isLinked() || !captured.Continues {
 		return
@@ -73,7 +74,7 @@ type run struct {
 
 // newRun begins the run of the record id in a system.
 func newRun(t *txn.Txn, system string, id crdt.RecordID) *run {
-	return runIn(t, &plan.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system)}, id)
+	return runIn(t, record.NewContext(t, system), id)
 }
 
 // runIn begins the run of the record id in the context rc.
@@ -121,20 +122,20 @@ func runRule[In any](r *run, rule func(In), in In) {
 	if r.err != nil {
 		return
 	}
-	rule(in)
-	if r.err = apply(r); errors.Is(r.err, plan.ErrFact) {
+	if r.err = apply(r, func() { rule(in) }); errors.Is(r.err, plan.ErrFact) {
 		r.held, r.err = true, holdForBug(r, r.err)
 	}
 }
 
-// identify calls [stages.Identify]. Afterward, the planner has a shadow if and only if the record is linked.
-func identify(p *stages.IdentifyInput) stages.NewLink {
-	link := stages.Identify(p)
-	if !link.Linked {
-		p.Shadow = nil
-	} else if p.Shadow == nil {
-		// An action such as LinkCreated makes the link. This placeholder tells apply to load the real shadow.
-		p.Shadow = &shadow.Record{ID: p.ID}
+// identify runs the Identify stage. If the stage links the record, the run continues with the ID and the shadow of that link.
+func identify(r *run) (link stages.NewLink) {
+	runRule(r, func(in *stages.IdentifyInput) {
+		link = stages.Identify(in)
+		// The stage's actions already concern the shared record that it has returned.
+		r.ID = cmp.Or(link.ID, r.ID)
+	}, loadIdentify(r))
+	if !link.ID.IsZero() {
+		r.Shadow = get(r.t.LoadShadow(r.System, link.ID))(r)
 	}
 	return link
 }
@@ -281,7 +282,6 @@ func inspect[In any](r *run, rule func(In), in In) error {
 	if r.err != nil {
 		return r.err
 	}
-	rule(in)
-	_, _, err := r.Finish()
+	_, _, err := r.Plan(func() { rule(in) })
 	return err
 }

@@ -227,6 +227,10 @@ type (
 	// Unfollow ends the record's link as if an operator had unlinked it, so the local record is not shared again. Most such records
 	// are followers.
 	Unfollow struct{ Reason string }
+	// Exclude marks the local record as unlinked from Record by an operator, so that it is not linked or shared again.
+	Exclude struct{ Record crdt.RecordID }
+	// DropLeftovers deletes a batch of the entry links that remain from an earlier link of Record.
+	DropLeftovers struct{ Record crdt.RecordID }
 	// MarkUnshared tells the other sites that the system no longer shares Record. It does nothing if the record came from another system.
 	MarkUnshared struct{ Record crdt.RecordID }
 	// Merge merges the shared record with the shared record With, because both describe the same thing, such as one person.
@@ -302,8 +306,6 @@ const (
 	WakeOtherSystems Task = iota
 	// DropSuspended deletes the record's suspended write.
 	DropSuspended
-	// DropLeftovers deletes a batch of the entry links that remain from an earlier link of the record.
-	DropLeftovers
 	// InvalidateRead discards the result of the record's read in flight, because that read may predate a write.
 	InvalidateRead
 	// RecheckSoon has the record read again for a while, in a system that does not list edits of comments. Users often correct a
@@ -316,8 +318,6 @@ const (
 	EnsureLink
 	// PublishNullLink clears the link register, which tells the other sites that the record is no longer synced in this system.
 	PublishNullLink
-	// Exclude marks the local record as unlinked by an operator, so that it is not linked or shared again.
-	Exclude
 	// KeepUnlinked publishes that the local record stays unlinked, because an operator had unlinked it in an earlier sync.
 	KeepUnlinked
 	// ForgetMerge undoes [SetSurvivor]: the ticket's new comments no longer go to the ticket that it was merged into.
@@ -414,6 +414,8 @@ func (TakeLink) isAction()          {}
 func (PublishLink) isAction()       {}
 func (Unlink) isAction()            {}
 func (Unfollow) isAction()          {}
+func (Exclude) isAction()           {}
+func (DropLeftovers) isAction()     {}
 func (MarkUnshared) isAction()      {}
 func (Merge) isAction()             {}
 func (IndexUnlinked) isAction()     {}

@@ -22,22 +22,22 @@ import (
 // maxWriteTime is how long after its start a write, and the rules that run in it, can change a record.
 const maxWriteTime = 10 * time.Second
 
-// Attribute corrects the actors of the new history entries that name the agent's account, and replaces p.Rec with the corrected
-// copy. Afterward, Actor.Self marks only the agent's writes. Each other entry is marked as a change by [OwnRule] or by a user.
+// Attribute returns the record with corrected actors in the new history entries that name the agent's account. In that history,
+// Actor.Self marks only the agent's writes. Each other entry is marked as a change by [OwnRule] or by a user.
 //
 // ownAccount lists the fields that a user has changed under the agent's account. wait is true if the decision needs the rest of
-// the feed. Attribute then changes nothing.
-func Attribute(p *FieldPlanner) (ownAccount []crdt.Field, wait bool) {
+// the feed. The record is then returned as it is.
+func Attribute(p *FieldPlanner) (corrected *connectors.Record, ownAccount []crdt.Field, wait bool) {
 	in := p.OpenWrite()
 	// Nothing is attributed without a history, for a record that was only looked up in place of a create (MayExist), or while the
 	// agent applies another system's delete.
 	if len(p.Rec.History) == 0 || in != nil && (in.MayExist || in.AppliesDelete()) {
-		return nil, false
+		return p.Rec, nil, false
 	}
 	p = newPass(p)
 	// After a lost store, the agent has no intents to compare the history with.
 	if changes, _ := newChanges(p, nil); p.IsRebuilding() || !slices.ContainsFunc(changes, func(c connectors.Change) bool { return c.Actor.Self }) {
-		return nil, false
+		return p.Rec, nil, false
 	}
 	rec := *p.Rec
 	rec.History = slices.Clone(rec.History)
@@ -50,15 +50,14 @@ func Attribute(p *FieldPlanner) (ownAccount []crdt.Field, wait bool) {
 		for _, local := range p.Locals(f) {
 			byUser, wait := attributeLocal(p, in, f, local, rec.History)
 			if wait {
-				return nil, true
+				return p.Rec, nil, true
 			}
 			if byUser {
 				ownAccount = append(ownAccount, f)
 			}
 		}
 	}
-	p.Rec = &rec
-	return ownAccount, false
+	return &rec, ownAccount, false
 }
 
 // attributeLocal is Attribute for one local field of f. The corrections go to out, which is a copy of the history. byUser is true

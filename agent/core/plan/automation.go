@@ -203,11 +203,10 @@ func captureAutomated(p *FieldPlanner, f crdt.Field, observed model.Tuple) (capt
 	if action == AutomationShare {
 		return false
 	}
-	actual := p.Rec
 	// A user's earlier edit is captured from the record as it was before the automation ran.
-	p.Rec = a.before
+	restore := p.useView(View{Sys: p.Sys, Rec: a.before})
 	captureValue(p, f, before)
-	p.Rec = actual
+	restore()
 	sh := p.Shadow.Fields.Get(f)
 	if !sh.Observed.Equal(before) {
 		// The user's earlier edit is held or debounced, so the automation's change has to wait too.

@@ -26,16 +26,13 @@ import (
 //   - A paused link is kept, but nothing is sent or written through it.
 
 // Context names the record that the rules work on: its system and pact, what a read has returned, and its shadow. It lives for
-// one step.
+// one step, and a stage cannot change it for the later stages; see [Planner.Plan].
 type Context struct {
 	// System is the name of the record's system.
 	System string
-	// Sys is the system's configuration, with the binding adapted to this record; see [ExpandSets].
-	Sys model.System
+	View
 	// Pact is the part of the sync's pact that describes the system's record type.
 	Pact *pact.Pact
-	// Rec is the local record as the system has returned it. After a failed call it has only a key, and it is nil if no call was made.
-	Rec *connectors.Record
 	// Shadow is what the record contained at its last read. It is nil while the record has no link.
 	Shadow *shadow.Record
 	ReadInfo
@@ -44,6 +41,16 @@ type Context struct {
 	// FollowsParent is true if the record is in scope because its parent is shared, like the story of a labeled epic. It is
 	// never set for a restricted record; see model.System.ChildrenFollow.
 	FollowsParent bool
+}
+
+// View is a local record and its system in the form in which the rules see them. A stage begins with the record as it was read,
+// and may go on with a view that a rule has returned. In the view from [ExpandSets], for example, each label of a ticket is a field
+// of its own, both in the record and in the binding.
+type View struct {
+	// Sys is the system's configuration, with the binding adapted to this record.
+	Sys model.System
+	// Rec is the local record, which must not be modified. After a failed call it has only a key, and it is nil if no call was made.
+	Rec *connectors.Record
 }
 
 // ReadInfo describes the read that returned a record.

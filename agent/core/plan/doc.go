@@ -16,8 +16,8 @@
 // consent. A scalar is a field with one register. A consent is a field such as a newsletter subscription, in which an unsubscribe
 // wins over concurrent edits.
 //
-// Two translations let the same rules handle more types of fields. [ExpandSets] presents each element of a set, such as one label, as a
-// field of its own. It also translates each reference, such as a parent, between a shared record's ID and a local key.
+// Two translations let the same rules handle more types of fields. [ExpandSets] returns a [View] that presents each element of a set, such
+// as one label, as a field of its own. That view also translates each reference, such as a parent, between a shared record's ID and a local key.
 //
 // A decision with many cases is a struct of facts with a Decide method, such as [Change]. The first case that applies
 // wins, and the table in its test is its specification.

@@ -18,7 +18,8 @@ import (
 // are in [FieldFacts], [EntryFacts], [LocalFacts], [SharedFacts] and [CallFacts]. All facts are plain values, so no rule can reach
 // the store.
 type Facts struct {
-	// ID is the shared record that is being planned. For a local record without a link, it is the ID that the record would get.
+	// ID is the shared record that is being planned. For a local record without a link, it is the ID that the record would get
+	// unless Identify finds another. No rule changes it.
 	ID crdt.RecordID
 
 	SystemFacts
@@ -44,7 +45,7 @@ type Facts struct {
 	Conflicts []crdt.Register
 
 	edited []crdt.RecordID // the Records that this stage has changed
-	err    error           // the first error; see [Planner.Finish]
+	err    error           // the first error; see [Planner.Plan]
 }
 
 // SystemFacts describes the record's system and its pact.

@@ -25,7 +25,9 @@ const maxFromShadowBytes = 64 << 10
 func UpdateFromShadow(p *FieldPlanner) FieldWrites {
 	p = newPass(p)
 	p.pass.fromShadow = true
-	p.Rec = &connectors.Record{Key: p.Shadow.Key, Revision: p.Shadow.Revision, Fields: map[string]value.Value{}}
+	// updateAll fills this record with the shadow's values, one field at a time.
+	standIn := &connectors.Record{Key: p.Shadow.Key, Revision: p.Shadow.Revision, Fields: map[string]value.Value{}}
+	defer p.useView(View{Sys: p.Sys, Rec: standIn})()
 	// A field that an expression computes can be outdated without a new version, so the shadow cannot show whether it needs a
 	// write.
 	if len(p.Sys.Derived) > 0 {

@@ -39,7 +39,7 @@ func (s *Facts) AddRecord(id crdt.RecordID) (_ *Record, added bool) {
 	return r, true
 }
 
-// edit is like Record, for a caller that changes the result. [Planner.Finish] then lists the ID as edited.
+// edit is like Record, for a caller that changes the result. [Planner.Plan] then lists the ID as edited.
 func (s *Facts) edit(id crdt.RecordID) *Record {
 	r := s.Record(id)
 	if !r.edited {

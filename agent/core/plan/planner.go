@@ -45,9 +45,15 @@ type Planner struct {
 // Do adds an action.
 func (p *Planner) Do(a Action) { p.actions = append(p.actions, a) }
 
-// Finish ends a stage. It returns the stage's actions, and the IDs of the records whose facts these actions change. err is the
+// Plan calls one stage. It returns the stage's actions, and the IDs of the records whose facts these actions change. err is the
 // first error that a rule has met, such as [ErrFact]. After an error, the actions must not be applied.
-func (p *Planner) Finish() (actions []Action, edited []crdt.RecordID, err error) {
+//
+// What the stage changes in its [Context], such as the view or the shadow, lasts only until the stage ends. So a stage cannot leave
+// a result there. It must add an action, or return the result to its caller.
+func (p *Planner) Plan(stage func()) (actions []Action, edited []crdt.RecordID, err error) {
+	given := *p.Context
+	stage()
+	*p.Context = given
 	actions, edited = p.actions, p.edited
 	p.actions, p.edited, p.draft = nil, nil, nil
 	for _, id := range edited {
@@ -147,12 +153,12 @@ func (p *Planner) Transition(trigger shadow.Trigger) {
 	}
 }
 
-// Link links the local record with the given key to the shared record p.ID, and gives the planner a new shadow. generation is the
+// Link links the local record with the given key to the shared record id, and gives the planner a new shadow. generation is the
 // agent's generation, or 0 if the fields must be recovered as after a lost store. A link grants nothing by itself: the record
 // syncs only while [Admit] finds it in scope.
-func (p *Planner) Link(key connectors.Key, generation uint64) {
+func (p *Planner) Link(id crdt.RecordID, key connectors.Key, generation uint64) {
 	b := p.BindingOf(p.System)
-	p.Shadow = &shadow.Record{ID: p.ID, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}
+	p.Shadow = &shadow.Record{ID: id, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}
 	p.draft = p.Shadow
 	p.Do(Link{p.Shadow})
 }
@@ -165,6 +171,14 @@ func (p *Planner) Unlinked(rule func()) {
 	p.draft = p.Shadow
 	rule()
 	p.Shadow, p.draft = linked, draft
+}
+
+// useView makes the rules see v until restore is called. A rule uses it to show its helpers another form of the record, such as
+// the ticket as it was before an automation ran.
+func (p *Planner) useView(v View) (restore func()) {
+	given := p.View
+	p.View = v
+	return func() { p.View = given }
 }
 
 // Notify reports an event of the system to the operator.

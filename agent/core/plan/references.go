@@ -251,14 +251,15 @@ type missingTarget struct {
 	Target
 }
 
-// wrapRefs wraps the binding in a refBinding if it maps references.
-func wrapRefs(p *FieldPlanner) {
-	if _, wrapped := p.Sys.Binding.(*refBinding); wrapped {
-		return
+// withRefs returns b with a wrapper that translates references. It returns b itself if b has that wrapper, or maps no references.
+func withRefs(p *FieldPlanner, b model.Binding) model.Binding {
+	if _, wrapped := b.(*refBinding); wrapped {
+		return b
 	}
 	if refs := MappedRefs(p.Env, p.Pact, p.System); len(refs) > 0 {
-		p.Sys.Binding = &refBinding{Binding: p.Sys.Binding, planner: p, pact: p.Pact, refs: refs, referrer: SharedPlace(p.System, p.ID)}
+		return &refBinding{Binding: b, planner: p, pact: p.Pact, refs: refs, referrer: SharedPlace(p.System, p.ID)}
 	}
+	return b
 }
 
 // target returns what a reference to at resolves to. The stage fails if that fact was not loaded.

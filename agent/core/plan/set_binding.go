@@ -25,8 +25,7 @@ import (
 // for it. A system normalizes a field if it changes the spelling of what it stores.
 type expandedBinding struct {
 	model.Binding
-	sys      model.System       // the system before expansion
-	rec      *connectors.Record // the record before expansion
+	plain    View // the record and the system before expansion
 	fields   []crdt.Field
 	elements map[crdt.Field]*setElement
 	sets     map[crdt.Field]*boundSet
@@ -302,8 +301,9 @@ func sameIgnoringCaseAndSpace(a, b string) bool {
 }
 
 // expandRecord returns the record and the system with one field for each element.
-func (b *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.Record, model.System) {
-	rec, sys := *b.rec, b.sys
+func (b *expandedBinding) expandRecord() View {
+	rec, sys := *b.plain.Rec, b.plain.Sys
+	c := &sys.Capabilities
 	rec.Fields = maps.Clone(rec.Fields)
 	if rec.Fields == nil {
 		rec.Fields = map[string]value.Value{}
@@ -324,8 +324,8 @@ func (b *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 		}
 	}
 	// Each change of a set in the history also becomes a change of each element that it has added or removed.
-	rec.History = make([]connectors.Change, 0, len(b.rec.History))
-	for _, h := range b.rec.History {
+	rec.History = make([]connectors.Change, 0, len(b.plain.Rec.History))
+	for _, h := range b.plain.Rec.History {
 		for _, f := range recorded[h.Field] {
 			e := b.elements[f]
 			change := h
@@ -337,8 +337,8 @@ func (b *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 		}
 		rec.History = append(rec.History, h)
 	}
-	sys.Binding, sys.Capabilities = b, c
-	return &rec, sys
+	sys.Binding = b
+	return View{Sys: sys, Rec: &rec}
 }
 
 // valueIn returns the value of e's synthetic field for a past value of the local list.

@@ -13,7 +13,7 @@ import (
 
 // This file handles sets, such as the labels of a ticket.
 //
-// A set is one local field, but has one register per element. After [ExpandSets], each element is a field named after its
+// A set is one local field, but has one register per element. In the view from [ExpandSets], each element is a field named after its
 // register, so the rules for scalars (echoes, ambiguous writes, holds, brakes, undo) apply to each element. [CollapseSets]
 // combines the writes of the elements again.
 //
@@ -25,29 +25,30 @@ import (
 // whole list. That is safe only in a conditional write, which fails if the record has changed since its read. An unconfirmed
 // update timed out and was given up, but may still take effect.
 
-// ExpandSets gives p a field for each set element of the record, if the binding has sets. It may
-// be called again after the shadow has changed.
-func ExpandSets(p *FieldPlanner) {
-	// Undo an earlier expansion. wrapRefs then adds the translation of references, which the elements of a set may need too.
+// ExpandSets returns the view of the record that the rules for fields need: it has a field for each element of a set, and its
+// binding translates references. The view depends on the shadow, so a stage that changes the shadow of a set calls ExpandSets again.
+func ExpandSets(p *FieldPlanner) View {
+	plain := p.View
 	if b, expanded := p.Sys.Binding.(*expandedBinding); expanded {
-		p.Sys, p.Rec = b.sys, b.rec
+		plain = b.plain
 	}
-	wrapRefs(p)
+	// The elements of a set may be references too, so the references are translated first.
+	plain.Sys.Binding = withRefs(p, plain.Sys.Binding)
 	if !p.Pact.HasType(pact.FieldType.IsSet) {
-		return
+		return plain
 	}
 	// syncedBefore is true if the record was captured before under the present binding. It is always false in a system that has
 	// neither update times nor revisions.
 	syncedBefore := p.Shadow != nil && p.Shadow.Binding == p.Sys.Binding.Revision() && (p.Shadow.Updated != 0 || p.Shadow.Revision != "")
-	b := &expandedBinding{Binding: p.Sys.Binding, sys: p.Sys, rec: p.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
-	for _, f := range p.Sys.Binding.Fields() {
+	b := &expandedBinding{Binding: plain.Sys.Binding, plain: plain, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
+	for _, f := range b.Binding.Fields() {
 		field := p.PactField(f)
 		if !field.Type.IsSet() {
 			b.fields = append(b.fields, f)
 			continue
 		}
 		local := b.Binding.Locals(f)[0]
-		observed, complete := p.Rec.Fields[local]
+		observed, complete := plain.Rec.Fields[local]
 		b.sets[f] = &boundSet{
 			name: f, local: local, items: model.TextsOf(observed), observed: complete, refs: field.Type.IsRef(), owner: map[string]crdt.Field{},
 			writable: p.Sys.Capabilities.Conditional || slices.Contains(p.Sys.Capabilities.Deltas, local),
@@ -55,7 +56,7 @@ func ExpandSets(p *FieldPlanner) {
 		}
 	}
 	if len(b.sets) == 0 {
-		return
+		return plain
 	}
 	addSharedElements(p, b)
 	addIntentElements(p, b)
@@ -65,7 +66,7 @@ func ExpandSets(p *FieldPlanner) {
 	b.fields = append(b.fields, lists.SortedKeys(b.elements)...)
 	b.matchItems(p.Sys.Capabilities.Normalizes)
 	slices.Sort(b.fields)
-	p.Rec, p.Sys = b.expandRecord(p.Sys.Capabilities)
+	return b.expandRecord()
 }
 
 // addSharedElements adds the elements that have a register, including the elements that were removed from the set.
@@ -155,11 +156,11 @@ func CollapseSets(rc *Context, w *connectors.Write) (replaces bool) {
 	}
 	for _, local := range lists.SortedKeys(changed) {
 		d := changed[local]
-		if w.Kind == connectors.WriteUpdate && slices.Contains(b.sys.Capabilities.Deltas, local) {
+		if w.Kind == connectors.WriteUpdate && slices.Contains(b.plain.Sys.Capabilities.Deltas, local) {
 			SetInMap(&w.Deltas, local, *d)
 			continue
 		}
-		w.Fields[local], replaces = d.Apply(b.rec.Fields[local]), true
+		w.Fields[local], replaces = d.Apply(b.plain.Rec.Fields[local]), true
 	}
 	return replaces
 }
@@ -170,6 +171,8 @@ func recoverRespellings(p *FieldPlanner, b *expandedBinding) {
 	if p.Shadow == nil || !p.IsRebuilding() {
 		return
 	}
+	// A table's shadow digest is derived from the record's fields, which must not have the elements of an earlier expansion.
+	defer p.useView(b.plain)()
 	saved := p.ShadowDigest()
 	for _, name := range lists.SortedKeys(b.sets) {
 		for _, observed := range b.sets[name].items {
@@ -191,7 +194,7 @@ func describeSets(binding model.Binding) (sets []Set) {
 		return nil
 	}
 	for _, name := range lists.SortedKeys(b.sets) {
-		sets = append(sets, Set{Name: name, TooLarge: len(model.TextsOf(b.rec.Fields[b.sets[name].local])) > MaxSetElements})
+		sets = append(sets, Set{Name: name, TooLarge: len(model.TextsOf(b.plain.Rec.Fields[b.sets[name].local])) > MaxSetElements})
 	}
 	return sets
 }

@@ -11,8 +11,10 @@ import (
 func TestExpiredHistoryIsNoRestore(t *testing.T) {
 	for _, expires := range []bool{false, true} {
 		rc := &Context{
-			Sys:    model.System{Binding: &followerBinding{}, Capabilities: connectors.Capabilities{History: true, HistoryExpires: expires}},
-			Rec:    &connectors.Record{},
+			View: View{
+				Sys: model.System{Binding: &followerBinding{}, Capabilities: connectors.Capabilities{History: true, HistoryExpires: expires}},
+				Rec: &connectors.Record{},
+			},
 			Shadow: &shadow.Record{HistoryID: "old"},
 		}
 		if got := IsOlderThanShadow(rc); got == expires {

@@ -82,9 +82,9 @@ func withoutRefs(b model.Binding) model.Binding {
 		return b.Binding
 	case *expandedBinding:
 		if wrapper, ok := b.Binding.(*refBinding); ok {
-			plain := *b
-			plain.Binding, plain.sys.Binding = wrapper.Binding, wrapper.Binding
-			return &plain
+			unwrapped := *b
+			unwrapped.Binding, unwrapped.plain.Sys.Binding = wrapper.Binding, wrapper.Binding
+			return &unwrapped
 		}
 	}
 	return b

@@ -29,9 +29,9 @@ func MapsTo(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {
 // Equivalent reports whether two local values of f differ at most by a system's normalization. It compares references
 // by their local keys, and needs no stored facts.
 func Equivalent(p *FieldPlanner, f crdt.Field, a, b model.Tuple) bool {
-	wrapped := p.Sys.Binding
-	defer func() { p.Sys.Binding = wrapped }()
-	p.Sys.Binding = withoutRefs(wrapped)
+	byKeys := p.View
+	byKeys.Sys.Binding = withoutRefs(p.Sys.Binding)
+	defer p.useView(byKeys)()
 	return equivalent(p, f, a, b)
 }
 

@@ -125,6 +125,8 @@ func (p *Planner) StartWrite(in *Intent, w connectors.Write) {
 func (p *Planner) Start(a StartWrite) {
 	// A write to a table is never marked as quiet, because a table notifies nobody.
 	a.Intent.State, a.Write.Quiet = IntentInFlight, !p.Sys.Capabilities.Table && isQuietWrite(p, a.Intent)
+	// The write takes over the failures of the work item, so that the backoff keeps growing if this write fails too.
+	a.Intent.Attempts = p.Attempts
 	p.edit(a.Intent.Record).Write = a.Intent
 	p.Do(a)
 }

@@ -60,7 +60,7 @@ func (h *history) describe(tx store.Tx) (string, error) {
 		errs = append(errs, record.ShareByName(t, "reader", "1"))
 	}
 	read := func(description value.Value) *plan.Context {
-		rc := &plan.Context{System: "reader", Sys: sys, Pact: p, Rec: &h.rec}
+		rc := &plan.Context{System: "reader", Pact: p, View: plan.View{Sys: sys, Rec: &h.rec}}
 		h.rec.Fields = map[string]value.Value{"description": description}
 		errs = append(errs, record.LoadOrigin(t, rc), record.ForgetReplacedValues(t, rc))
 		return rc

@@ -10,7 +10,7 @@ import (
 
 // NewContext returns a Context for a system, without a record or a shadow.
 func NewContext(t *txn.Txn, system string) *plan.Context {
-	return &plan.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system)}
+	return &plan.Context{System: system, View: plan.View{Sys: t.Config.Systems[system]}, Pact: t.PactOf(system)}
 }
 
 // Overwrite emits edit on top of old, the register's current version. The op has old as its base and gets a greater stamp, so

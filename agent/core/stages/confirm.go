@@ -39,6 +39,8 @@ type ConfirmInput struct {
 type Confirmed struct {
 	// Mode is what the later stages do with the read.
 	Mode Mode
+	// View is the record as the later stages see it: with a field for each element of a set, and with the true actors in its history.
+	View plan.View
 	// Findings is what the rules for fields need to tell a user's edit from other changes, such as the write that this read shows.
 	Findings plan.Findings
 
@@ -70,7 +72,7 @@ func Confirm(in *ConfirmInput) Confirmed {
 		p.out.Mode = confirmWrites(p)
 	}
 	publishDueLink(p)
-	p.out.Findings = p.Fields.Findings
+	p.out.View, p.out.Findings = p.View, p.Fields.Findings
 	return p.out
 }
 
@@ -107,7 +109,7 @@ func discardStaleShadow(p *Planners) {
 		p.CloseWrite(in)
 	}
 	entries.UnlinkMissingCopies(p.Entries)
-	plan.ExpandSets(p.Fields)
+	p.View = plan.ExpandSets(p.Fields)
 }
 
 // resetRecreatedShadow adjusts the shadow that a recreated record has inherited, as when a user has deleted a contact and entered
@@ -118,7 +120,7 @@ func discardStaleShadow(p *Planners) {
 // not sent as a delta.
 func resetRecreatedShadow(p *confirmation) {
 	in := p.OpenWrite()
-	plan.ExpandSets(p.Fields)
+	p.View = plan.ExpandSets(p.Fields)
 	b := p.Sys.Binding
 	for _, f := range b.Fields() {
 		observed, complete := p.Observed(f)
@@ -195,7 +197,7 @@ func adopt(p *confirmation) {
 func revive(p *confirmation) {
 	// The lifecycle goes first, because the hub treats an edit of a deleted record as a conflict.
 	lifecycle.EmitCreated(p.Planner, new(p.Life(p.ID)))
-	plan.ExpandSets(p.Fields)
+	p.View = plan.ExpandSets(p.Fields)
 	if in := p.OpenWrite(); in != nil {
 		confirmWrite(p, in)
 	}
@@ -209,7 +211,7 @@ func revive(p *confirmation) {
 // backup. The record also waits while entry links of an earlier link remain, or while a stale shadow lacks an encryption key.
 func isComparable(p *confirmation) bool {
 	if p.Leftover { // an earlier link's entries are deleted in batches
-		p.Do(plan.DropLeftovers)
+		p.Do(plan.DropLeftovers{Record: p.ID})
 		p.Requeue()
 		return false
 	}
@@ -219,13 +221,14 @@ func isComparable(p *confirmation) bool {
 	if plan.SaveNumber(p.Planner); lifecycle.ApplyRestriction(p.Planner) {
 		return false
 	}
-	if plan.ExpandSets(p.Fields); lifecycle.HoldReusedKey(p.Planner) {
+	p.View = plan.ExpandSets(p.Fields)
+	if lifecycle.HoldReusedKey(p.Planner) {
 		return false
 	}
 	// A column that was dropped and added again loses its shadow. ExpandSets, which presents each element of a set as a field,
 	// depends on the shadow and must then run again.
 	if plan.ForgetRecreatedFields(p.Fields) {
-		plan.ExpandSets(p.Fields)
+		p.View = plan.ExpandSets(p.Fields)
 	}
 	restore := lifecycle.DetectRestore(&lifecycle.RestoreInput{Planner: p.Planner, Fields: p.Fields, Entries: p.Entries, KeyUsedBefore: p.KeyUsedBefore})
 	p.Fields.RestoreAccepted = restore == lifecycle.RestoreAccepted
@@ -281,12 +284,12 @@ func confirmWrites(p *confirmation) Mode {
 		p.ResumeWrite()
 	}
 	// A person may edit under the agent's account, as with a personal token. ownAccount lists the fields with such edits.
-	ownAccount, wait := plan.Attribute(p.Fields)
+	corrected, ownAccount, wait := plan.Attribute(p.Fields)
 	if wait {
 		p.WaitBriefly("the feed may show that a change under Entente's account was its own")
 		return Ignored
 	}
-	p.Fields.OwnAccount = ownAccount
+	p.Rec, p.Fields.OwnAccount = corrected, ownAccount
 	wasExempt := p.Shadow.Exempt
 	admission := lifecycle.AdmitLinked(p.Planner)
 	if admission.Verdict == plan.Admitted {
@@ -391,8 +394,8 @@ func publishDueLink(p *confirmation) {
 // CompareFields returns the fields in which the read of a linked record differs from the pact; see [plan.Compare]. The caller
 // must discard the planner's actions.
 func CompareFields(p *plan.FieldPlanner) []plan.Difference {
-	plan.ExpandSets(p)
+	p.View = plan.ExpandSets(p)
 	// There is no need to wait for the feed. If the author of a change is unknown, only the reason for a difference may be wrong.
-	p.OwnAccount, _ = plan.Attribute(p)
+	p.Rec, p.OwnAccount, _ = plan.Attribute(p)
 	return plan.Compare(p, p.OpenWrite())
 }

@@ -153,15 +153,16 @@ func syncedRecord(changes given) *facts {
 			Now:    nowMillis, Self: plan.Identity{Incarnation: acme.Incarnation, Generation: 1},
 		},
 		Context: &plan.Context{
-			System: "desk", Pact: ops,
-			Sys: model.System{Binding: sameNames{}, Capabilities: connectors.Capabilities{
-				Conditional: true, Correlation: true, Deletes: true, Collections: map[connectors.Collection]connectors.CollectionCapabilities{
-					connectors.Comments: {Add: true}, connectors.Attachments: {Add: true},
-				},
-			}},
-			Rec: &connectors.Record{Key: "1", Revision: "r1", Fields: map[string]value.Value{}, Children: map[connectors.Collection][]connectors.Entry{
-				connectors.Comments: {}, connectors.Attachments: {},
-			}},
+			System: "desk", Pact: ops, View: plan.View{
+				Sys: model.System{Binding: sameNames{}, Capabilities: connectors.Capabilities{
+					Conditional: true, Correlation: true, Deletes: true, Collections: map[connectors.Collection]connectors.CollectionCapabilities{
+						connectors.Comments: {Add: true}, connectors.Attachments: {Add: true},
+					},
+				}},
+				Rec: &connectors.Record{Key: "1", Revision: "r1", Fields: map[string]value.Value{}, Children: map[connectors.Collection][]connectors.Entry{
+					connectors.Comments: {}, connectors.Attachments: {},
+				}},
+			},
 		},
 		Facts: plan.Facts{
 			SystemFacts: plan.SystemFacts{
@@ -319,6 +320,7 @@ func sync(s *facts) {
 	if confirmed.Mode == stages.Ignored {
 		return
 	}
+	s.View = confirmed.View
 	p := s.planners(&confirmed)
 	captured := stages.Capture(&stages.CaptureInput{Planners: p, Confirmed: &confirmed, Deletion: s.Deletion})
 	if !captured.Continues {
@@ -485,18 +487,16 @@ func (rows scenarios) runInDetail(t *testing.T) {
 	rows.check(t, sync, describeInDetail)
 }
 
-// check also checks that the rules leave the stored shadow and the read as they are.
+// check also checks that the rules leave the ID, the stored shadow and the read as they are.
 func (rows scenarios) check(t *testing.T, rules func(*facts), describe func([]plan.Action) string) {
 	t.Helper()
 	for _, row := range rows {
 		p, untouched := syncedRecord(row.changes), syncedRecord(row.changes)
-		stored, read := p.Shadow, p.Rec
-		rules(p)
-		actions, _, err := p.Finish()
+		actions, _, err := p.Plan(func() { rules(p) })
 		if got := describe(actions); got != row.want || err != nil {
 			t.Errorf("%s: got %q and %v, want %q", row.name, got, err, row.want)
 		}
-		if !reflect.DeepEqual(stored, untouched.Shadow) || !reflect.DeepEqual(read, untouched.Rec) {
+		if p.ID != untouched.ID || !reflect.DeepEqual(p.Shadow, untouched.Shadow) || !reflect.DeepEqual(p.Rec, untouched.Rec) {
 			t.Errorf("%s: the rules have changed their input", row.name)
 		}
 	}

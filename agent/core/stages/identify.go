@@ -30,8 +30,8 @@ type IdentifyInput struct {
 
 // NewLink describes the link that a record has just got. It is zero if the record has no new link.
 type NewLink struct {
-	// Linked is true if the record has been linked.
-	Linked bool
+	// ID is the shared record that the local record has been linked to.
+	ID crdt.RecordID
 	// Due says whether [Confirm] must still publish the link.
 	Due LinkDue
 	// DigestPublished is true if the link has been published with a first shadow digest.
@@ -60,8 +60,10 @@ const (
 )
 
 // Identify decides about a local record that has no link. The record may be the result of the agent's own create, a record that the
-// pact already has, or a new record to share. In these cases Identify links it, and sets p.ID to its shared record. Otherwise the record
-// waits or is ignored.
+// pact already has, or a new record to share. In these cases Identify links it, and returns the link. Otherwise the record waits or is
+// ignored, and the result's ID is zero.
+//
+// The link's ID is usually p.ID. It differs if an open create, another project or an earlier link shows which shared record this is.
 func Identify(p *IdentifyInput) NewLink {
 	out := identify(p)
 	out.Existing = p.Local.Existing
@@ -85,9 +87,8 @@ func identify(p *IdentifyInput) NewLink {
 	case done:
 		return NewLink{}
 	case own != nil:
-		p.ID = own.Record
 		p.Do(plan.LinkCreated{Intent: own, Key: p.Rec.Key})
-		return NewLink{Linked: true}
+		return NewLink{ID: own.Record}
 	case (p.Rec.CreatedBy.Self || p.Self.IsRecovered()) && !p.IsCaughtUp():
 		// The agent has created the record, or its store was once restored or rebuilt. So the store may be stale, and may have
 		// forgotten that the record is shared. Only the rest of the feed can show that. A counter that is shared twice would
@@ -125,13 +126,13 @@ func mayHaveMoved(p *IdentifyInput, m *plan.Move) bool {
 // followMove moves the link from the peer to this system, once the peer is known to have lost the record. Until then, it has the
 // peer read the record, and waits. Sharing the record anew would give the partners a second copy.
 func followMove(p *IdentifyInput, m *plan.Move) NewLink {
-	if p.ID = m.Shadow.ID; m.Absent && !m.Busy {
+	if m.Absent && !m.Busy {
 		p.Do(plan.TakeLink{Move: m})
-		return NewLink{Linked: true}
+		return NewLink{ID: m.Shadow.ID}
 	}
 	// Busy may mean that this system still has links of comments and files from an earlier link. They are deleted in batches.
 	if m.Busy {
-		p.Do(plan.DropLeftovers)
+		p.Do(plan.DropLeftovers{Record: m.Shadow.ID})
 	} else if p.Attempts == 0 {
 		p.Do(plan.Wait{Place: plan.LocalPlace(m.Peer, m.Shadow.Key), AtMillis: p.Now})
 	}
@@ -216,23 +217,24 @@ func admit(p *IdentifyInput) NewLink {
 	}
 	switch {
 	case !admitted:
-		p.ID = id
 	case p.Local.FormerCertain:
 		// The row was linked to Former until the store was lost. Generation 0 has its shadow recovered.
-		p.ID = p.Local.Former
-		return link(p, 0)
+		return link(p, p.Local.Former, 0)
 	case !p.Local.Erased.IsZero():
 		// The record is the copy of an erased record, and is to be deleted; see erased.go.
 		p.Do(plan.AddErasedCopy{Erased: p.Local.Erased})
 		return NewLink{}
 	case awaitKeys(p, keyMatch), holdIfNeighborHasRival(p):
 		return NewLink{}
+	default:
+		// The two IDs differ if the candidate belongs to an erased record, or if the row has had another shared record.
+		id = p.ID
 	}
 	switch {
-	case a.Linkable && !keyMatch && p.IsShared(p.ID):
+	case a.Linkable && !keyMatch && p.IsShared(id):
 		// The pact already has this very record, so only the link is missing. An exempt record syncs without matching the binding,
 		// and that exemption ends once the record matches.
-		return relink(p, claim.Exempt && !a.Matches)
+		return relink(p, id, claim.Exempt && !a.Matches)
 	case !admitted:
 		refuse(p, a, keyMatch)
 		return NewLink{}
@@ -247,7 +249,7 @@ func admit(p *IdentifyInput) NewLink {
 		return NewLink{}
 	}
 	share(p)
-	return NewLink{Linked: true, DigestPublished: true}
+	return NewLink{ID: p.ID, DigestPublished: true}
 }
 
 // claimOf returns the agent's own evidence that the record belongs to the pact, which the gate needs. id and keyMatch are the

@@ -62,14 +62,14 @@ func admitFormer(p *IdentifyInput) (out NewLink) {
 		// The record is a copy, and waits until its original is shared again.
 	case f.Follows != "":
 		// The follower is linked at once. Confirm passes it through the gate, as it does after a command.
-		out = link(p, p.Self.Generation)
+		out = link(p, p.ID, p.Self.Generation)
 		p.EditShadow().Follows = shadow.Followed{Record: f.Record, System: f.Follows}
 	default:
 		// The record's pair is known, so it need not wait for the decision whether existing records are copied or linked.
 		p.Local.Existing = false
 		out = admit(p)
 	}
-	if out.Linked {
+	if !out.ID.IsZero() {
 		entries.Adopt(p.Entries, f)
 		p.Do(plan.FinishAdoption)
 	} else if isAdopting(p) {

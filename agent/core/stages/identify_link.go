@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// This file has the part of [Identify] that links a local record to p.ID, a shared record that the pact already has. relink
+// This file has the part of [Identify] that links a local record to a shared record that the pact already has. relink
 // restores a link that the agent has lost. linkByKey links by a natural key, as when both sides have a contact with the same
 // e-mail address.
 //
@@ -23,37 +23,37 @@ import (
 // action IndexUnlinked enters a record that stays unlinked into the index of natural keys, so that the agent creates no second
 // record with its key. An existing row is older than the sync. The target of a foreign key is the row that the key names.
 
-// link links the record to p.ID, and publishes the link. generation is the agent's generation, or 0 if the fields must be
-// recovered as after a lost store.
-func link(p *IdentifyInput, generation uint64) NewLink {
-	p.Link(p.Rec.Key, generation)
+// link links the record to the shared record id, and publishes the link. generation is the agent's generation, or 0 if the fields
+// must be recovered as after a lost store.
+func link(p *IdentifyInput, id crdt.RecordID, generation uint64) NewLink {
+	p.Link(id, p.Rec.Key, generation)
 	p.Do(plan.PublishPlainLink)
-	return NewLink{Linked: true}
+	return NewLink{ID: id}
 }
 
-// relink links the record to p.ID, which the pact already has. Every field then goes through initial sync. If exempt is true, the
-// record syncs without matching the binding. If p.ID is linked to another local record, relink marks this record as unlinked
-// instead.
-func relink(p *IdentifyInput, exempt bool) NewLink {
-	if hasLocalRecord(p) {
+// relink links the record to the shared record id, which the pact already has. Every field then goes through initial sync. If
+// exempt is true, the record syncs without matching the binding. If id is linked to another local record, relink marks this record
+// as unlinked instead.
+func relink(p *IdentifyInput, id crdt.RecordID, exempt bool) NewLink {
+	if hasLocalRecord(p, id) {
 		// An operator has linked the other local record. That link has replaced this record's unlink in the link register.
-		p.Journal(p.ID, journal.Line{Kind: journal.Unlinked, Note: "unlinked from " + string(p.Rec.Key)})
-		p.Do(plan.Exclude)
+		p.Journal(id, journal.Line{Kind: journal.Unlinked, Note: "unlinked from " + string(p.Rec.Key)})
+		p.Do(plan.Exclude{Record: id})
 		return NewLink{}
 	}
 	generation := p.Self.Generation
-	if r := p.LinkRegister(p.ID); p.Rec.CreatedBy.Self && r.IsZero() && !isAdopting(p) {
+	if r := p.LinkRegister(id); p.Rec.CreatedBy.Self && r.IsZero() && !isAdopting(p) {
 		// The agent has created the record, and lost its store before it published the link; see plan.InitialScalar.
 		generation = 0
 	}
-	link(p, generation)
+	out := link(p, id, generation)
 	p.EditShadow().Exempt = exempt
-	return NewLink{Linked: true}
+	return out
 }
 
-// hasLocalRecord reports whether p.ID is linked to a local record that is not known to be deleted or missing.
-func hasLocalRecord(p *IdentifyInput) bool {
-	sh, code := p.Record(p.ID).Shadow, p.HoldCode(p.ID)
+// hasLocalRecord reports whether the shared record id is linked to a local record that is not known to be deleted or missing.
+func hasLocalRecord(p *IdentifyInput, id crdt.RecordID) bool {
+	sh, code := p.Record(id).Shadow, p.HoldCode(id)
 	return sh != nil && !sh.State().IsDetached() && code != model.CodeNotFound && code != model.CodeMaybeMoved
 }
 
@@ -67,7 +67,7 @@ func linkByKey(p *IdentifyInput) NewLink {
 		return NewLink{}
 	case r.Shadow == nil && p.Pact.PrimaryKey:
 		return linkRow(p)
-	case hasLocalRecord(p):
+	case hasLocalRecord(p, p.ID):
 		p.Do(plan.IndexUnlinked{})
 		// The linked record is read again, because it may have been deleted or may have another natural key by now.
 		p.Enqueue(model.KeyItem(r.Shadow.Key))
@@ -85,13 +85,14 @@ func replace(p *IdentifyInput, old *shadow.Record) NewLink {
 	// If a record moves to a new key and the agent reads the old key first, the agent mistakes the move for a delete.
 	falseDelete := old != nil && p.IsOwnAuthor(life.Op.Author)
 	revived := plan.IsValidDelete(&life) && (falseDelete || plan.CreatedAfter(p.Env, p.Context, &life))
-	out := NewLink{Linked: true, Due: PlainLinkDue, Revived: revived}
+	out := NewLink{ID: p.ID, Due: PlainLinkDue, Revived: revived}
 	switch {
 	case old == nil && !revived:
-		return relink(p, false)
+		return relink(p, p.ID, false)
 	case old == nil:
-		p.Link(p.Rec.Key, p.Self.Generation)
+		p.Link(p.ID, p.Rec.Key, p.Self.Generation)
 	default:
+		// For the rest of this stage, the rules compare the record with the shadow that it is about to inherit.
 		if p.Shadow = old; entries.MoveCollections(p.Entries) {
 			// Only one batch of the entry links has moved. Another read is queued, and continues with the next batch.
 			p.Do(plan.IndexUnlinked{})
@@ -115,7 +116,7 @@ func linkRow(p *IdentifyInput) NewLink {
 	h.Version = p.DesiredID(p.KeyOf(p.ID, crdt.FieldLifecycle))
 	var differing []crdt.Field
 	var choice model.Choice
-	plan.ExpandSets(p.Fields)
+	p.View = plan.ExpandSets(p.Fields)
 	p.Unlinked(func() {
 		if differing = plan.Differing(p.Fields, h.Version.Author.Site); len(differing) > 0 {
 			choice = chooseSide(p, &h, differing)
@@ -134,11 +135,11 @@ func linkRow(p *IdentifyInput) NewLink {
 		return NewLink{}
 	}
 	p.DropApproval(h.Record, "")
-	p.Link(p.Rec.Key, p.Self.Generation)
-	plan.ExpandSets(p.Fields)
+	p.Link(p.ID, p.Rec.Key, p.Self.Generation)
+	p.View = plan.ExpandSets(p.Fields)
 	plan.TakeSide(p.Fields, differing, choice == model.ChooseMine)
 	p.Do(plan.PublishPlainLink)
-	return NewLink{Linked: true}
+	return NewLink{ID: p.ID}
 }
 
 // chooseSide returns whose values a differing row gets, or "" if an operator must decide. h is the hold that the row would get.

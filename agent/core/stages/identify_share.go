@@ -103,8 +103,8 @@ func awaitReference(p *IdentifyInput) bool {
 func share(p *IdentifyInput) {
 	// The index of natural keys now gets the shared record in place of the unlinked local record.
 	p.Do(plan.UnindexUnlinked)
-	p.Link(p.Rec.Key, p.Self.Generation)
-	plan.ExpandSets(p.Fields)
+	p.Link(p.ID, p.Rec.Key, p.Self.Generation)
+	p.View = plan.ExpandSets(p.Fields)
 	plan.Share(p.Fields)
 	p.Do(plan.IndexShared)
 	emitFirstShadowDigest(p.Planner)

@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/stages"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -38,18 +39,27 @@ func TestRowEndsAtCaptureOnlyIfNothingIsLeft(t *testing.T) {
 		"split writes":      {func(s *facts) { s.Shadow.SplitWrites = true }, false},
 	} {
 		p := syncedRecord(given{loggedRow, tc.change})
-		confirmed := stages.Confirm(&stages.ConfirmInput{Planners: p.planners(&stages.Confirmed{})})
-		planners := p.planners(&confirmed)
-		captured := stages.Capture(&stages.CaptureInput{Planners: planners, Confirmed: &confirmed})
-		if _, _, err := p.Finish(); err != nil || captured.Continues == tc.ends {
+		var confirmed stages.Confirmed
+		var captured stages.Captured
+		var advanced *shadow.Record
+		_, _, err := p.Plan(func() {
+			confirmed = stages.Confirm(&stages.ConfirmInput{Planners: p.planners(&stages.Confirmed{})})
+			captured = stages.Capture(&stages.CaptureInput{Planners: p.planners(&confirmed), Confirmed: &confirmed})
+			advanced = p.Shadow
+		})
+		if err != nil || captured.Continues == tc.ends {
 			t.Errorf("%s: continues: %t, error %v; want the read to end: %t", name, captured.Continues, err, tc.ends)
 		}
 		if !tc.ends {
 			continue
 		}
-		writable := stages.Resolve(&stages.ResolveInput{Planners: planners, Confirmed: &confirmed, Captured: &captured})
-		stages.Write(&stages.WriteInput{Planners: planners, Confirmed: &confirmed, Captured: &captured, Writable: writable})
-		if actions, _, err := p.Finish(); err != nil || len(actions) > 0 {
+		p.Shadow = advanced // as the store has it after Capture
+		actions, _, err := p.Plan(func() {
+			planners := p.planners(&confirmed)
+			writable := stages.Resolve(&stages.ResolveInput{Planners: planners, Confirmed: &confirmed, Captured: &captured})
+			stages.Write(&stages.WriteInput{Planners: planners, Confirmed: &confirmed, Captured: &captured, Writable: writable})
+		})
+		if err != nil || len(actions) > 0 {
 			t.Errorf("%s: the later stages would do %+v, error %v", name, actions, err)
 		}
 	}

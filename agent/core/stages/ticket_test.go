@@ -312,8 +312,7 @@ func missing(e connectors.Entry, since time.Time) func(*facts) {
 // firstAction runs rules, and returns their first action of type A.
 func firstAction[A plan.Action](t *testing.T, p *facts, rules func(*facts)) (first A) {
 	t.Helper()
-	rules(p)
-	actions, _, err := p.Finish()
+	actions, _, err := p.Plan(func() { rules(p) })
 	for _, a := range actions {
 		if first, ok := a.(A); ok && err == nil {
 			return first

@@ -134,7 +134,7 @@ func succeed(p *CallInput, e *event.Written, in *plan.Intent) (link NewLink) {
 	}
 	in.Key = e.Receipt.Key
 	p.Do(plan.LinkCreated{Intent: in, Key: in.Key, PublishLater: link.Due != LinkNotDue})
-	link.Linked = true
+	link.ID = in.Record
 	return link
 }
 
