@@ -156,7 +156,7 @@ func applyAction(r *run, action plan.Action) error {
 		return putOrDelete(t, intents.DuplicateRow(system, r.Rec.Key), a.Duplicate)
 
 	case plan.Link:
-		sh, err := links.Link(t, system, id, a.Shadow.Key, a.Shadow.Generation)
+		sh, err := links.Link(t, system, a.Shadow.ID, a.Shadow.Key, a.Shadow.Generation)
 		if err != nil {
 			return err
 		}

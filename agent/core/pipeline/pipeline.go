@@ -131,7 +131,7 @@ func runRule[In any](r *run, rule func(In), in In) {
 func identify(r *run) (link stages.NewLink) {
 	runRule(r, func(in *stages.IdentifyInput) {
 		link = stages.Identify(in)
-		// The stage's actions already concern the shared record that it has returned.
+		// Most actions are applied to r.ID, so it must name the linked record before they are applied.
 		r.ID = cmp.Or(link.ID, r.ID)
 	}, loadIdentify(r))
 	if !link.ID.IsZero() {

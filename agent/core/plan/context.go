@@ -43,13 +43,14 @@ type Context struct {
 	FollowsParent bool
 }
 
-// View is a local record and its system in the form in which the rules see them. A stage begins with the record as it was read,
-// and may go on with a view that a rule has returned. In the view from [ExpandSets], for example, each label of a ticket is a field
-// of its own, both in the record and in the binding.
+// View is a local record and its system in the form in which the rules see them. The first view is the record as it was read,
+// and some rules return another. In the view from [ExpandSets], for example, each label of a ticket is a field of its own, both in
+// the record and in the binding.
 type View struct {
 	// Sys is the system's configuration, with the binding adapted to this record.
 	Sys model.System
-	// Rec is the local record, which must not be modified. After a failed call it has only a key, and it is nil if no call was made.
+	// Rec is the local record. It has only a key after a failed call, and is empty before a create. It is nil for a rule that runs
+	// without any call to the system, as for an operator's command.
 	Rec *connectors.Record
 }
 

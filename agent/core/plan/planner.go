@@ -48,8 +48,9 @@ func (p *Planner) Do(a Action) { p.actions = append(p.actions, a) }
 // Plan calls one stage. It returns the stage's actions, and the IDs of the records whose facts these actions change. err is the
 // first error that a rule has met, such as [ErrFact]. After an error, the actions must not be applied.
 //
-// What the stage changes in its [Context], such as the view or the shadow, lasts only until the stage ends. So a stage cannot leave
-// a result there. It must add an action, or return the result to its caller.
+// A stage may replace fields of its [Context], such as the view or the shadow, but Plan puts the old values back. So a stage cannot
+// leave a result there. It must add an action, or return the result to its caller. Plan does not copy the record or the shadow, so
+// a rule must not modify either in place; see [Planner.EditShadow].
 func (p *Planner) Plan(stage func()) (actions []Action, edited []crdt.RecordID, err error) {
 	given := *p.Context
 	stage()

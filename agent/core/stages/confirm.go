@@ -39,7 +39,8 @@ type ConfirmInput struct {
 type Confirmed struct {
 	// Mode is what the later stages do with the read.
 	Mode Mode
-	// View is the record as the later stages see it: with a field for each element of a set, and with the true actors in its history.
+	// View is the record as the later stages see it. In the mode Synced, it has a field for each element of a set, and the true
+	// actors in its history. In the other modes, Confirm may have stopped before either step.
 	View plan.View
 	// Findings is what the rules for fields need to tell a user's edit from other changes, such as the write that this read shows.
 	Findings plan.Findings

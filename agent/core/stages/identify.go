@@ -227,7 +227,8 @@ func admit(p *IdentifyInput) NewLink {
 	case awaitKeys(p, keyMatch), holdIfNeighborHasRival(p):
 		return NewLink{}
 	default:
-		// The two IDs differ if the candidate belongs to an erased record, or if the row has had another shared record.
+		// An admitted record gets p.ID. That is the result of Candidate, unless that result is the ID of an erased record, or the
+		// row had another shared record before the store was lost.
 		id = p.ID
 	}
 	switch {
