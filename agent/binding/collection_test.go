@@ -12,7 +12,7 @@ import (
 func TestAttachments(t *testing.T) {
 	p := &pact.Pact{
 		Name: "ops", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket",
-		Fields: []pact.Field{{Name: "comments", Type: pact.TypeComments}, {Name: "files", Type: pact.TypeAttachments}},
+		Fields: []pact.Field{{Name: "comments", Type: pact.TypeComments}, {Name: "files", Type: pact.TypeAttachments}, {Name: "title", Type: pact.TypeText}},
 	}
 	bind := func(fields string) (*binding.Binding, int) {
 		b, findings := binding.Load("b.yaml", []byte("apiVersion: entente/v1\nkind: Binding\nmetadata: {name: desk}\npact: ops@1\nsystem: {name: desk, connector: memory}\nfields:\n  "+fields+"\n"), p)
@@ -29,6 +29,7 @@ func TestAttachments(t *testing.T) {
 	for _, wrong := range []string{
 		"files: {field: attachments, max: 0}", "files: {field: attachments, max: -1 MiB}", "files: {field: attachments, max: 25 MB}",
 		"files: {field: attachments, max: 9999999 GiB}", "files: {field: attachments, send: 'it.body != \"\"'}", "comments: {field: comments, max: 5}",
+		"title: {field: summary, max: 5}", "title: {field: summary, system_max: 5}",
 	} {
 		if _, findings := bind(wrong); findings == 0 {
 			t.Errorf("%s: no finding", wrong)

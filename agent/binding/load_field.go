@@ -135,7 +135,7 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		l.collection(n, f, in)
 		return
 	}
-	for _, key := range []yamlfile.Node{in.Send, in.SendInternal, in.Mark, in.ReceiveAs, in.Byline, in.Max, in.AllFiles} {
+	for _, key := range []yamlfile.Node{in.Send, in.SendInternal, in.Mark, in.ReceiveAs, in.Byline, in.Max, in.SystemMax, in.AllFiles} {
 		if present(key) {
 			key.Fail("binding.invalid", "remove the key", "this key applies only to comments, worklogs and attachments")
 		}
