@@ -87,6 +87,9 @@ var stops = map[adminv1.SystemCopy_Stop]State{
 	adminv1.SystemCopy_STOP_MISSING:      {"pause", "Missing", "At %s it was deleted, moved, hidden or merged. Your edits do not reach it."},
 }
 
+// CopyState says why a copy does not sync, and is zero if it does. Its reason has %s in place of the name of the system or partner.
+func CopyState(c *adminv1.SystemCopy) State { return cmp.Or(copyStates[c.State], stops[c.Stop]) }
+
 // RecordState says whether a record syncs.
 func RecordState(n *names.Names, r *adminv1.SharedRecord) State {
 	switch {
@@ -98,7 +101,7 @@ func RecordState(n *names.Names, r *adminv1.SharedRecord) State {
 		return State{"pause", "Merged", "It was merged into another, and no longer syncs."}
 	}
 	for _, c := range r.Copies {
-		if state := cmp.Or(copyStates[c.State], stops[c.Stop]); state.Text != "" {
+		if state := CopyState(c); state.Text != "" {
 			state.Reason = fmt.Sprintf(state.Reason, Place(n, c))
 			return state
 		}

@@ -19,15 +19,17 @@ type verdict int
 
 const (
 	verdictSame verdict = iota
+	// verdictUnknown means that no difference is known, but a side has no copy or does not sync, so the sides may differ anyway.
+	verdictUnknown
 	verdictSeparate
 	verdictDiffers
 	verdictOnItsWay
 	verdictWaiting
 )
 
-// String returns the text of the verdict's badge.
+// String returns the text of the verdict's badge, or "" if the verdict has no badge.
 func (v verdict) String() string {
-	return []string{"In sync", "Separate", "Differs", "Syncing", "Waiting"}[v]
+	return []string{"In sync", "", "Separate", "Differs", "Syncing", "Waiting"}[v]
 }
 
 // row is one field, or one change that waits, with a cell for each side.
@@ -74,6 +76,9 @@ func compare(sides []side, f *adminv1.ExplainFieldResponse, copies []*adminv1.Fi
 			v = c.compare(s, local, lists.FindBy(f.Systems, (*adminv1.FieldInSystem).GetSystem, s.System))
 		} else if f.Pending {
 			v, c.Reason = verdictOnItsWay, "Not sent yet."
+		}
+		if display.CopyState(s.SystemCopy).Text != "" {
+			v = max(v, verdictUnknown)
 		}
 		if !display.IsLocal(s.SystemCopy) || local.GetSends() || local.GetReceives() || local.GetNoted() {
 			syncing++

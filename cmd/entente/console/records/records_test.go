@@ -269,6 +269,27 @@ func TestPartnerNoLongerSyncs(t *testing.T) {
 	}
 }
 
+func TestFieldsAreNotInSyncWhileASideDoesNotSync(t *testing.T) {
+	for name, stop := range map[string]func(own, partner *adminv1.SystemCopy){
+		"unlinked":         func(own, _ *adminv1.SystemCopy) { own.State, own.Key = adminv1.SystemCopy_STATE_NOT_LINKED, "" },
+		"private":          func(own, _ *adminv1.SystemCopy) { own.State = adminv1.SystemCopy_STATE_RESTRICTED },
+		"deleted":          func(own, _ *adminv1.SystemCopy) { own.State = adminv1.SystemCopy_STATE_DELETED_HERE },
+		"no longer shared": func(_, partner *adminv1.SystemCopy) { partner.Stop = adminv1.SystemCopy_STOP_OUT_OF_SCOPE },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, f := newClient(t)
+			f.record = &adminv1.SharedRecord{Pact: "ops", Record: id, Copies: sharedRecord().Copies}
+			f.fields = []*adminv1.ExplainFieldResponse{{
+				Field: "status", Current: &adminv1.TraceEvent{Version: version("7", "globex", "open")},
+				Systems: []*adminv1.FieldInSystem{{System: "jira", State: adminv1.FieldInSystem_STATE_CURRENT}},
+			}}
+			c.Get("/records/view?record="+id).Want("Status open", "In sync")
+			stop(f.record.Copies[0], f.record.Copies[1])
+			c.Get("/records/view?record=" + id).Want("Status open").WantNot("In sync")
+		})
+	}
+}
+
 func TestRecordWithAQuietHoldIsNotInSync(t *testing.T) {
 	c, f := newClient(t)
 	c.Names = names.New("acme", []*adminv1.PactInfo{{Name: "ops"}}, []*adminv1.Mapping{{System: "jira", Connection: "cloud", Pact: "ops"}}, []*adminv1.ConnectionInfo{{Name: "cloud", Title: "Tracker"}})
