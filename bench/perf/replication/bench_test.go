@@ -227,10 +227,12 @@ func (r *round) measure(phase string, n int, prepare, run func()) (writtenPerRow
 	}
 	r.add(phase+", CPU in total", "µs/row", total)
 	if r.up != nil {
-		// A backup copies the whole store at its own pace, so its size says nothing about the cost of a change.
+		// A backup copies the whole store at its own pace, so its size says nothing about the cost of a change. The hub writes
+		// that copy twice: first to a temporary file of the same size, and then to the backup.
+		const writesPerBackup = 2
 		var backups float64
 		for name, size := range r.backupSizes() {
-			backups += float64(size - backupsBefore[name])
+			backups += writesPerBackup * float64(size-backupsBefore[name])
 		}
 		r.add(phase+", written for backups", "MB", backups/1e6)
 		writtenPerRow = (after[upProcess].written - before[upProcess].written - backups) / float64(n)
