@@ -82,9 +82,9 @@ release: ## build archives, packages, image, SBOMs and checksums into dist/; VER
 image: ## build the image entente:VERSION for this machine; ENGINE=docker|podman|buildah IMAGE=name:tag
 	$(RELEASE) -image -engine '$(ENGINE)' -tag '$(IMAGE)'
 
-# At each release, beginning with the first: records the data and interfaces that later versions must stay compatible with.
+# At each release: records the data and interfaces that later versions must stay compatible with.
 freeze:
 	@test -n '$(VERSION)' || { echo 'usage: make freeze VERSION=1.2.3' >&2; exit 2; }
 	.ci/proto-breaking
-	go test -count=1 -tags servers -run '^Test(Releases|ReleasedInterface|Scripts|ServerScripts)$$' ./bench/e2e/compat ./cmd/entente/cli -freeze '$(VERSION:v%=%)'
+	go test -count=1 -tags servers -run '^Test(ThisBuild|ReleasedInterface|Scripts|ServerScripts)$$' ./bench/e2e/compat ./cmd/entente/cli -freeze '$(VERSION:v%=%)'
 	.ci/tool buf build --exclude-source-info -o proto/baseline.binpb

@@ -2,7 +2,10 @@ package rig
 
 import (
 	"context"
+	"io/fs"
 	"os"
+	"path/filepath"
+	"testing"
 )
 
 // BinaryEnv names the environment variable that holds the absolute path of a prebuilt
@@ -18,4 +21,13 @@ func InstallBinary(ctx context.Context, root, dst string) error {
 	compiler := Process{Dir: root, Command: []string{"go"}}
 	_, err := compiler.Exec(ctx, "build", "-buildvcs=false", "-o", dst, "./cmd/entente")
 	return err
+}
+
+// DependOnProgram keeps go test from using a cached result after a change of the program. The cache knows the
+// packages that a test imports and the directories that it lists, but not the sources that another process compiles.
+func DependOnProgram(tb testing.TB) {
+	tb.Helper()
+	for _, dir := range []string{"agent", "cmd", "connectors", "crdt", "hub", "proto"} {
+		Must(tb, filepath.WalkDir(Root(tb, dir), func(_ string, _ fs.DirEntry, err error) error { return err }))
+	}
 }

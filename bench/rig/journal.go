@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -14,6 +15,7 @@ import (
 type Write struct {
 	Time              time.Time
 	Method, URL, Body string
+	Host string `json:",omitempty"`
 	Header            http.Header
 }
 
@@ -47,7 +49,7 @@ func (s *Tracker) handle(w http.ResponseWriter, r *http.Request) {
 	if !s.journal.enabled.Load() || !isWrite(r) {
 		s.Jira.ServeHTTP(w, r)
 	} else if body, err := io.ReadAll(r.Body); err == nil { // otherwise the client is gone
-		s.apply(w, Write{Time: time.Now(), Method: r.Method, URL: r.URL.RequestURI(), Body: string(body), Header: r.Header})
+		s.apply(w, Write{Time: time.Now(), Method: r.Method, URL: r.URL.RequestURI(), Body: string(body), Host: r.Host, Header: r.Header})
 	}
 }
 
@@ -57,6 +59,6 @@ func (s *Tracker) apply(w http.ResponseWriter, write Write) {
 	defer j.mu.Unlock()
 	j.writes = append(j.writes, write)
 	r := httptest.NewRequest(write.Method, write.URL, strings.NewReader(write.Body))
-	r.Header = write.Header
+	r.Host, r.Header = cmp.Or(write.Host, r.Host), write.Header
 	s.Jira.At(write.Time, func() { s.Jira.ServeHTTP(w, r) })
 }

@@ -1,6 +1,8 @@
 package rig
 
 import (
+	"io"
+	"mime/multipart"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -34,8 +36,14 @@ type Tracker struct {
 // StartTracker starts an empty system.
 func StartTracker(tb testing.TB) *Tracker {
 	tb.Helper()
+	return StartTrackerOf(tb, jirasim.DataCenter())
+}
+
+// StartTrackerOf is like StartTracker for any simulator. Connection then does not apply.
+func StartTrackerOf(tb testing.TB, d simkit.Definition) *Tracker {
+	tb.Helper()
 	s := &Tracker{tb: tb, Address: FreeAddress(tb)}
-	s.Jira = simkit.New(jirasim.DataCenter(), simkit.Config{})
+	s.Jira = simkit.New(d, simkit.Config{})
 	tb.Cleanup(s.Jira.Close)
 	s.Start()
 	tb.Cleanup(s.Stop)
@@ -94,6 +102,17 @@ func (s *Tracker) Edit(key, field, value string) { s.submit(url.Values{"key": {k
 // Comment adds a public comment to a ticket.
 func (s *Tracker) Comment(key, body string) { s.Edit(key, "comment", body) }
 
+// Attach adds a file to a ticket, together with a public comment unless that is "".
+func (s *Tracker) Attach(key, name, content, comment string) {
+	var body strings.Builder // writes to it cannot fail
+	form := multipart.NewWriter(&body)
+	_, _ = form.WriteField("key", key), form.WriteField("comment", comment)
+	file, _ := form.CreateFormFile("file", name)
+	_, _ = io.WriteString(file, content)
+	_ = form.Close()
+	s.post(form.FormDataContentType(), body.String())
+}
+
 // Tickets returns the tickets by title.
 func (s *Tracker) Tickets() map[string][]simkit.Ticket {
 	byTitle := map[string][]simkit.Ticket{}
@@ -104,11 +123,15 @@ func (s *Tracker) Tickets() map[string][]simkit.Ticket {
 	return byTitle
 }
 
-// submit posts a form of the simulator's page, so that the journal has it, and returns the ticket's key. It reports
-// failures with Errorf, because a Load calls it from another goroutine.
 func (s *Tracker) submit(form url.Values) string {
-	request, response := httptest.NewRequest(http.MethodPost, simkit.PagePath, strings.NewReader(form.Encode())), httptest.NewRecorder()
-	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	return s.post("application/x-www-form-urlencoded", form.Encode())
+}
+
+// post sends a form of the simulator's page, so that the journal has it, and returns the ticket's key. It reports
+// failures with Errorf, because a Load calls it from another goroutine.
+func (s *Tracker) post(mediaType, form string) string {
+	request, response := httptest.NewRequest(http.MethodPost, simkit.PagePath, strings.NewReader(form)), httptest.NewRecorder()
+	request.Header.Set("Content-Type", mediaType)
 	s.handle(response, request)
 	_, key, ok := strings.Cut(response.Header().Get("Location"), "?key=")
 	if !ok {

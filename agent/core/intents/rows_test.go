@@ -1,17 +1,18 @@
 package intents
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/storetest"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/formattest"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -36,8 +37,18 @@ func TestRowsRoundTrip(t *testing.T) {
 	update := &plan.Intent{Kind: connectors.WriteUpdate, State: plan.IntentDone, Reply: plan.ReplyFailed, Record: in.Record, EntryVersion: op, Fields: in.Fields}
 	group := []EarlyWrite{{"shop", in}, {"crm", update}}
 	storetest.CheckRows(t, EarlyWrites, group)
-	stored, err := EarlyWrites.Encode(group)
-	if got := fmt.Sprintf("%.8x", sha256.Sum256(stored)); err != nil || got != "4e4bfd501ac04263" {
-		t.Errorf("stored intents have the hash %s, error %v; see \"Change a format\" in docs/develop/formats.md", got, err)
-	}
+
+	lines := formattest.Encodings(&group, func(group *[]EarlyWrite) []byte {
+		stored, err := EarlyWrites.Encode(*group)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return stored
+	})
+	lines = append(lines, formattest.Encodings(&plan.Duplicate{Create: update, CreatedMillis: 2}, func(d *plan.Duplicate) []byte {
+		var w table.Writer
+		writeDuplicate(&w, d)
+		return w
+	})...)
+	formattest.Pin(t, "intents", store.Format, lines...)
 }

@@ -1,48 +1,41 @@
-package table_test
+package table
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt/formattest"
 )
 
-// schemaHashes has the hash of the row messages of the present format, and of each released format. The hash of a format
-// that was never released may change.
-var schemaHashes = map[int]string{5: "1c35a8c69aec4b58"}
-
 // An agent drops unknown fields when it rewrites a row. It must therefore refuse the whole store of a version that has more.
-func TestNewFieldRaisesTheFormat(t *testing.T) {
-	var names []string
+func TestRowMessagesArePinned(t *testing.T) {
+	var files []protoreflect.FileDescriptor
 	protoregistry.GlobalFiles.RangeFilesByPackage("entente.agent.v1", func(f protoreflect.FileDescriptor) bool {
-		names = appendNames(names, f.Messages(), f.Enums())
+		files = append(files, f)
 		return true
 	})
-	slices.Sort(names)
-	if got := fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(names, "\n")))); got != schemaHashes[store.Format] {
-		t.Errorf("the row messages have the hash %s, which is not that of format %d; see \"Change a format\" in docs/develop/formats.md", got, store.Format)
-	}
+	formattest.Pin(t, "messages", store.Format, formattest.Schema(files...)...)
 }
 
-// appendNames appends the full name of each field and enum value.
-func appendNames(names []string, messages protoreflect.MessageDescriptors, enums protoreflect.EnumDescriptors) []string {
-	for i := range enums.Len() {
-		for values, j := enums.Get(i).Values(), 0; j < values.Len(); j++ {
-			names = append(names, string(values.Get(j).FullName()))
+// Each line has a table's prefix, the sizes of its key's parts, and its row message.
+func TestTablesArePinned(t *testing.T) {
+	var lines []string
+	for _, table := range registry {
+		line := fmt.Sprintf("%02x", table.prefix)
+		for _, part := range table.key {
+			line += fmt.Sprint(" ", part.size)
+		}
+		if table.missing == nil {
+			lines = append(lines, line+" packed")
+		} else {
+			lines = append(lines, fmt.Sprint(line, " ", table.missing().ProtoReflect().Descriptor().Name()))
 		}
 	}
-	for i := range messages.Len() {
-		m := messages.Get(i)
-		for j := range m.Fields().Len() {
-			names = append(names, string(m.Fields().Get(j).FullName()))
-		}
-		names = appendNames(names, m.Messages(), m.Enums())
-	}
-	return names
+	slices.Sort(lines)
+	formattest.Pin(t, "tables", store.Format, lines...)
 }

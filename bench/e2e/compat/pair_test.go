@@ -1,5 +1,3 @@
-//go:build servers
-
 package compat_test
 
 import (
@@ -11,8 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"filippo.io/age"
 
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/bench/rig"
@@ -44,70 +40,6 @@ type pair struct {
 	acme, globex rig.Site
 }
 
-// writePair plays a short history on a hub and two agents, and archives their directories. Globex has stopped cleanly,
-// and encrypts its secrets. The hub and Acme were killed, so their next start replays a log.
-func writePair(t *testing.T, r release) {
-	hub := rig.NewServer(t, r.binary, "hub")
-	rootKey := hub.Entente("hub", "init", "n1", "--agents", rig.FreeAddress(t), "--nodes", rig.FreeAddress(t))
-	extendCA(t, []byte(rootKey), filepath.Join(hub.Dir, "ca", "ca.crt"), filepath.Join(hub.Dir, "ca", "issuer.pem"))
-	hub.AppendConfig("storage: {ballast_bytes: 0, segment_bytes: 1048576}\nmetrics: " + hub.Metrics)
-	hub.Start()
-	hub.Await("/readyz")
-	sites := rig.NewPair(t, r.binary, hub.Token)
-	acme, globex := sites.Acme, sites.Globex
-	acme.System.KeepWrites()
-	globex.System.KeepWrites()
-	keys := rig.Dir(t)
-	globex.Agent.Entente("agent", "encrypt", "--key-from", "file:"+filepath.Join(keys, "globex.key"))
-	sites.Start()
-
-	talk, held, conflict := acme.System.Create("talk"), acme.System.Create("held"), acme.System.Create("conflict")
-	acme.System.Comment(talk, "question")
-	globex.System.Create("from globex")
-	awaitTickets(t, globex.System, "conflict//Medium/", "from globex//Medium/", "held//Medium/", "talk//Medium/question")
-	hub.Entente("hub", "backup", "save", plainBackup, "--plain")
-
-	globex.System.Comment(keyOf(globex, "talk"), "answer")
-	acme.System.Edit(held, "priority", "Highest")
-	awaitOutput(t, acme.Agent, "value.unmapped", "inbox", "--all", "--kind=change,approval", "-o=wide")
-	must(t, hub.Stop(rig.Timeout))
-	acme.System.Edit(conflict, "description", "by acme")
-	awaitOutput(t, acme.Agent, "by acme", "record", "trace", conflict)
-	globex.System.Edit(keyOf(globex, "conflict"), "description", "by globex")
-	awaitOutput(t, globex.Agent, "by globex", "record", "trace", keyOf(globex, "conflict"))
-	hub.Start()
-	awaitTickets(t, globex.System, syncedTickets...)
-	awaitTickets(t, acme.System, atAcme(syncedTickets)...)
-	awaitOutput(t, acme.Agent, "by acme", "inbox", "--json")
-	writeBackupAndTokens(t, hub, acme.Agent)
-
-	must(t, globex.Agent.Stop(rig.Timeout))
-	must(t, hub.Kill())
-	acme.System.Create("offline")
-	acme.System.Comment(talk, "offline")
-	acme.System.Edit(talk, "description", "edited offline")
-	awaitOutput(t, acme.Agent, "edited offline", "record", "trace", talk)
-	must(t, acme.Agent.Kill())
-	for _, site := range []rig.Site{acme, globex} {
-		writes, err := json.MarshalIndent(site.System.Writes(), "", " ")
-		must(t, err)
-		rig.WriteFile(t, filepath.Join(site.Agent.Dir, systemFile), string(writes))
-	}
-	replaceText(t, filepath.Join(globex.Agent.Dir, "agent.yaml"), regexp.QuoteMeta(keys), "../test-only-keys")
-	r.pack(t, "pair", map[string]string{"test-only-keys": keys, "hub": hub.Dir, "acme": acme.Agent.Dir, "globex": globex.Agent.Dir})
-}
-
-func writeBackupAndTokens(t *testing.T, hub, agent *rig.Server) {
-	key, err := age.GenerateX25519Identity()
-	must(t, err)
-	rig.WriteFile(t, filepath.Join(hub.Dir, backupKeyFile), key.String()+"\n")
-	rig.WriteFile(t, filepath.Join(hub.Dir, "recipients.txt"), key.Recipient().String()+"\n")
-	hub.Entente("hub", "backup", "save", encryptedBackup, "--recipients", "recipients.txt")
-	rig.WriteFile(t, filepath.Join(hub.Dir, tokenFile), hub.Token("initech"))
-	rig.WriteFile(t, filepath.Join(agent.Dir, "offer.yaml"), strings.NewReplacer("name: tickets", "name: offer", "globex", "initech").Replace(rig.PairPact))
-	agent.Entente("sync", "invite", "initech", "--pact", "offer.yaml", "--save", filepath.Join(hub.Dir, invitationFile))
-}
-
 // openPair unpacks the hub and the agents, and moves them to free ports. It starts only the ticket systems.
 func openPair(t *testing.T, r release) pair {
 	dir, agents := r.unpack(t, "pair"), rig.FreeAddress(t)
@@ -121,10 +53,7 @@ func openPair(t *testing.T, r release) pair {
 	site := func(name string) rig.Site {
 		agent, file := server("agent", name)
 		system := rig.StartTracker(t)
-		var writes []rig.Write
-		must(t, json.Unmarshal(read(t, agent.Dir, systemFile), &writes))
-		system.Replay(writes)
-		system.Jira.ResetCounts()
+		replayWrites(t, system, filepath.Join(agent.Dir, systemFile))
 		replaceText(t, file, `"127.0.0.1:\d+"`, `"`+agents+`"`)
 		replaceText(t, file, `http://127.0.0.1:\d+`, "http://"+system.Address)
 		return rig.Site{System: system, Agent: agent}
@@ -133,6 +62,14 @@ func openPair(t *testing.T, r release) pair {
 	replaceText(t, file, `agents: "[^"]+"`, `agents: "`+agents+`"`)
 	replaceText(t, file, `nodes: "[^"]+"`, `nodes: "`+rig.FreeAddress(t)+`"`)
 	return pair{hub, site("acme"), site("globex")}
+}
+
+// replayWrites rebuilds a simulated system from a file.
+func replayWrites(t *testing.T, system *rig.Tracker, path string) {
+	var writes []rig.Write
+	must(t, json.Unmarshal(read(t, path), &writes))
+	system.Replay(writes)
+	system.Jira.ResetCounts()
 }
 
 func testPairContinues(t *testing.T, r release) {
@@ -221,7 +158,7 @@ func atAcme(tickets []string) []string {
 	return strings.Split(strings.Replace(strings.Join(tickets, "\n"), "held//Medium", "held//Highest", 1), "\n")
 }
 
-func keyOf(site rig.Site, title string) string { return string(site.System.Tickets()[title][0].Key) }
+func keyOf(site rig.Site, title string) string { return key(site.System, title) }
 
 // awaitTickets waits until a system has exactly the given tickets, which are sorted.
 func awaitTickets(t *testing.T, system *rig.Tracker, want ...string) {

@@ -1,5 +1,3 @@
-//go:build servers
-
 package compat_test
 
 import (
@@ -7,55 +5,56 @@ import (
 	"bytes"
 	"compress/gzip"
 	"errors"
-	"flag"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/bench/rig"
 )
 
-var freeze = flag.String("freeze", "", "first write the data of this new release")
-
 const releasesDir = "testdata/releases"
 
-// keysNotice is in every archive, for those who find its keys with a scanner.
-const keysNotice = "All keys, tokens and passwords in this archive were made for tests. They are public, and protect nothing.\n"
-
-// release is the directory with the data of one release.
+// release is the directory with the data of one release, and the program that writes or opens it.
 type release struct{ dir, binary string }
 
-// TestReleases checks the data of each frozen release, and data that this build writes in the same way. The second
-// keeps "make freeze" working between releases, and is the only data before the first release.
-func TestReleases(t *testing.T) {
+func TestFrozenReleases(t *testing.T) {
+	rig.DependOnProgram(t)
 	binary := rig.Binary(t)
-	dirs, _ := filepath.Glob(filepath.Join(releasesDir, "[0-9]*"))
-	present := release{filepath.Join(t.TempDir(), "this-build"), binary}
-	if *freeze != "" {
-		must(t, os.MkdirAll(releasesDir, 0o755))
-		present.dir = filepath.Join(releasesDir, *freeze)
+	for _, dir := range frozenReleases(t) {
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			t.Parallel()
+			checkRelease(t, release{dir, binary})
+		})
 	}
-	writeRelease(t, present)
-	for _, dir := range append(dirs, present.dir) {
-		for name, test := range map[string]func(*testing.T, release){
-			"agents and hub continue":   testPairContinues,
-			"plain backup restores":     func(t *testing.T, r release) { testBackupRestores(t, r, plainBackup) },
-			"encrypted backup restores": func(t *testing.T, r release) { testBackupRestores(t, r, encryptedBackup, "--identity", backupKeyFile) },
-			"up continues":              testUpContinues,
-			"up restores":               testUpRestores,
-			"up refuses newer data":     testUpRefusesNewerData,
-			"older data is refused":     testOlderDataIsRefusedUntouched,
-			"YAML files load":           testYAMLLoads,
-		} {
-			t.Run(filepath.Base(dir)+"/"+name, func(t *testing.T) {
-				t.Parallel()
-				test(t, release{dir, binary})
-			})
-		}
+}
+
+func frozenReleases(t *testing.T) []string {
+	dirs, _ := filepath.Glob(filepath.Join(releasesDir, "[0-9]*"))
+	if len(dirs) == 0 {
+		t.Fatalf("%s has no release", releasesDir)
+	}
+	return dirs
+}
+
+// checkRelease opens each archive of a release in each way that users do.
+func checkRelease(t *testing.T, r release) {
+	for name, test := range map[string]func(*testing.T, release){
+		"agents and hub continue":   testPairContinues,
+		"plain backup restores":     func(t *testing.T, r release) { testBackupRestores(t, r, plainBackup) },
+		"encrypted backup restores": func(t *testing.T, r release) { testBackupRestores(t, r, encryptedBackup, "--identity", backupKeyFile) },
+		"up continues":              testUpContinues,
+		"up restores":               testUpRestores,
+		"tickets continue":          testTicketsContinue,
+		"up refuses newer data":     testUpRefusesNewerData,
+		"older data is refused":     testOlderDataIsRefusedUntouched,
+		"YAML files load":           testYAMLLoads,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
 	}
 }
 
@@ -93,23 +92,6 @@ func testOlderDataIsRefusedUntouched(t *testing.T, r release) {
 	}
 }
 
-// writeRelease creates the directory of a release. It never touches one that exists.
-func writeRelease(t *testing.T, r release) {
-	if err := os.Mkdir(r.dir, 0o755); err != nil {
-		t.Fatalf("the data of a release is written only once: %v", err)
-	}
-	complete := false
-	defer func() {
-		if !complete {
-			must(t, os.RemoveAll(r.dir))
-		}
-	}()
-	writePair(t, r)
-	writeUp(t, r)
-	r.pack(t, "yaml", map[string]string{"kinds": "testdata/yaml", "example": rig.Root(t, "deploy", "examples", "redmine-rt")})
-	complete = !t.Failed()
-}
-
 // The files of agents and hubs are covered by the tests that run them.
 func testYAMLLoads(t *testing.T, r release) {
 	dir := r.unpack(t, "yaml")
@@ -120,33 +102,6 @@ func testYAMLLoads(t *testing.T, r release) {
 	// The command gets as far as the socket that the selected context names.
 	out, _ := rig.Try(t, dir, "env", "XDG_CONFIG_HOME="+filepath.Join(dir, "kinds"), r.binary, "status")
 	wantText(t, out, "demo.sock")
-}
-
-// pack archives directories under the given names. An archive keeps preallocated files small. Logs and the hub's
-// ballast are left out.
-func (r release) pack(t *testing.T, archive string, dirs map[string]string) {
-	var packed bytes.Buffer
-	compressed, err := gzip.NewWriterLevel(&packed, gzip.BestCompression)
-	must(t, err)
-	w := tar.NewWriter(compressed)
-	add := func(name string, content []byte) error {
-		if err := w.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(content))}); err != nil {
-			return err
-		}
-		_, err := w.Write(content)
-		return err
-	}
-	must(t, add("TEST-KEYS-ONLY.txt", []byte(keysNotice)))
-	for name, dir := range dirs {
-		must(t, fs.WalkDir(os.DirFS(dir), ".", func(path string, entry fs.DirEntry, err error) error {
-			if err != nil || !entry.Type().IsRegular() || entry.Name() == "ballast" || slices.Contains([]string{"agent.log", "hub.log"}, path) {
-				return err
-			}
-			return add(name+"/"+path, read(t, dir, path))
-		}))
-	}
-	must(t, errors.Join(w.Close(), compressed.Close()))
-	must(t, os.WriteFile(filepath.Join(r.dir, archive+".tar.gz"), packed.Bytes(), 0o644))
 }
 
 // unpack extracts an archive into a new directory.

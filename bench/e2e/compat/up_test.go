@@ -1,5 +1,3 @@
-//go:build servers
-
 package compat_test
 
 import (
@@ -20,39 +18,6 @@ import (
 )
 
 const recoveryFile = "test-only-recovery.txt"
-
-// writeUp archives a directory in which entente up has synced two SQLite files. One of them has an edit that the agent
-// has not seen.
-func writeUp(t *testing.T, r release) {
-	dir := rig.Dir(t)
-	execSQL(t, dir, "shop", `CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT NOT NULL);
-		CREATE TABLE orders (id INTEGER PRIMARY KEY, customer_id INTEGER NOT NULL REFERENCES customers, note TEXT);
-		INSERT INTO customers VALUES (1, 'Ana'), (7, 'Zoë');
-		INSERT INTO orders VALUES (1, 7, NULL), (2, 1, 'gift'), (3, 1, 'late')`)
-	up := startUp(t, r, dir, nil)
-	up.Entente("sync", "create", "shop.db", "copy.db", "--yes")
-	awaitOrders(t, dir, "copy", "1:Zoë:- 2:Ana:gift 3:Ana:late")
-	execSQL(t, dir, "copy", "DELETE FROM orders WHERE id = 3")
-	awaitOrders(t, dir, "shop", "1:Zoë:- 2:Ana:gift")
-	awaitInSync(t, up)
-	must(t, up.Stop(rig.Timeout))
-
-	written, _ := filepath.Glob(filepath.Join(dir, "entente-recovery-*.txt"))
-	must(t, os.Rename(written[0], filepath.Join(dir, recoveryFile)))
-	extendCA(t, read(t, dir, recoveryFile), dir+"/hub/ca/ca.crt", dir+"/hub/ca/issuer.pem", dir+"/hub/data/node.crt", dir+"/data/credentials/*.crt")
-	// The next run makes backups that have the records and the new certificates.
-	must(t, os.RemoveAll(filepath.Join(dir, "backups")))
-	up = startUp(t, r, dir, nil)
-	rig.Eventually(t, "the backup", func() error {
-		if receipts, _ := filepath.Glob(filepath.Join(dir, "backups", "*.verified")); len(receipts) == 0 {
-			return errors.New("none yet")
-		}
-		return nil
-	})
-	must(t, up.Stop(rig.Timeout))
-	execSQL(t, dir, "shop", "UPDATE orders SET note = 'offline' WHERE id = 1")
-	r.pack(t, "up", map[string]string{"up": dir})
-}
 
 // startUp runs entente up in dir, on a free port.
 func startUp(t *testing.T, r release, dir string, env []string, flags ...string) *rig.Server {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -34,15 +33,6 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	m.Run()
-}
-
-// dependOnProgram keeps go test from using a cached result after a change of the program. The cache knows the
-// packages that a test imports and the directories that it lists, but not the sources that another process compiles.
-func dependOnProgram(t *testing.T) {
-	t.Helper()
-	for _, dir := range []string{"agent", "cmd", "connectors", "crdt", "hub", "proto"} {
-		rig.Must(t, filepath.WalkDir(rig.Root(t, dir), func(_ string, _ fs.DirEntry, err error) error { return err }))
-	}
 }
 
 func TestEscalateFromZendeskToJira(t *testing.T) {

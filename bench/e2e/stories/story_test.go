@@ -42,7 +42,7 @@ type topic struct {
 // newStory returns a story that is compared with a file in testdata. It runs in parallel with the others.
 func newStory(t *testing.T, file string) *story {
 	t.Parallel()
-	dependOnProgram(t)
+	rig.DependOnProgram(t)
 	return &story{t: t, golden: filepath.Join("testdata", file)}
 }
 

@@ -65,10 +65,12 @@ func checkShapes(t *testing.T, dir, freezeName string) {
 	}
 	byScript.freezeAs(t, freezeName)
 	for _, path := range releasedFiles(t, "json-*.txt") {
+		listed := breaksSince(t, path)
 		for line := range readFacts(t, path) {
 			fact, script, _ := strings.Cut(line, " # ")
-			if _, err := os.Stat("testdata/script/" + script + ".txt"); err != nil || hasRun[script] && !now[fact] {
-				t.Errorf("%s has %q, and %s. If only the script has changed, name the one that now shows it", path, line, promise)
+			_, err := os.Stat("testdata/script/" + script + ".txt")
+			if isGone := err != nil || hasRun[script] && !now[fact]; isGone && !listed.cover(fact, now) {
+				t.Errorf("%s has %q; %s. If only the script has changed, name the one that now shows it", path, line, promise)
 			}
 		}
 	}

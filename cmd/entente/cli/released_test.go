@@ -21,11 +21,11 @@ import (
 )
 
 // The directory of each release has lists of facts, one on each line, that docs/compatibility.md promises to keep.
-// A later version may add facts. A removal, a new name or a new type makes a line untrue. "make freeze" writes the
-// lists, so there are none before the first release.
+// A later version may add facts. A removal, a new name or a new type makes a line untrue, which the changelog must then
+// list. "make freeze" writes the lists.
 const (
 	releasesDir = "testdata/releases"
-	promise     = "docs/compatibility.md promises to keep that"
+	promise     = "keep that, or give its name in backquotes and the upgrade step in CHANGELOG.md, under " + breaksHeading
 )
 
 var freeze = flag.String("freeze", "", "first write the lists of this new release")
@@ -33,7 +33,7 @@ var freeze = flag.String("freeze", "", "first write the lists of this new releas
 // facts is a set of lines.
 type facts map[string]bool
 
-func (f facts) add(format string, args ...any) { f[fmt.Sprintf(format, args...)] = true }
+func (f facts) add(format string, args ...any) { f[strings.TrimSpace(fmt.Sprintf(format, args...))] = true }
 
 // freezeAs writes the facts into the directory of a new release, if the flag names one. It replaces no file.
 func (f facts) freezeAs(t *testing.T, name string) {
@@ -69,7 +69,7 @@ func readFacts(t *testing.T, path string) facts {
 // releasedFiles returns the lists of all releases whose names match a pattern.
 func releasedFiles(t *testing.T, pattern string) []string {
 	paths, err := filepath.Glob(filepath.Join(releasesDir, "*", pattern))
-	if _, statErr := os.Stat(releasesDir); err != nil || statErr == nil && len(paths) == 0 {
+	if err != nil || len(paths) == 0 {
 		t.Fatalf("no release has %s: %v", pattern, err)
 	}
 	return paths
@@ -93,36 +93,42 @@ func TestReleasedInterface(t *testing.T) {
 	now.freezeAs(t, "interface.txt")
 
 	for _, path := range releasedFiles(t, "interface.txt") {
-		for _, change := range now.breakingChanges(readFacts(t, path)) {
-			t.Errorf("%s: %s; see docs/compatibility.md", path, change)
+		for _, change := range now.breakingChanges(readFacts(t, path), breaksSince(t, path)) {
+			t.Errorf("%s: %s; %s", path, change, promise)
 		}
 	}
 
-	// The comparison must find each kind of break in the real lists, also before there is a release.
-	for _, fact := range []string{"command entente up", "code data.older", "yaml agent /dir string"} {
+	// The comparison must find each kind of break in the real lists, and accept it only with its own name.
+	for fact, name := range map[string]string{
+		"command entente up": "entente up", "flag entente up --paused bool": "entente up --paused", "code data.older": "data.older",
+		"yaml agent /dir string": "dir", "metric entente_build_info gauge": "entente_build_info", "result .ok bool": "ok",
+	} {
 		later := maps.Clone(now)
 		delete(later, fact)
-		if changes := later.breakingChanges(now); len(changes) != 1 {
+		if changes := later.breakingChanges(now, breaks{"other", name + "_2"}); len(changes) != 1 {
 			t.Errorf("the removal of %q is reported as %q", fact, changes)
+		}
+		if changes := later.breakingChanges(now, breaks{name}); len(changes) != 0 {
+			t.Errorf("the changelog lists %s, but its removal is reported as %q", name, changes)
 		}
 	}
 	later := maps.Clone(now)
 	later.add("yaml agent  requires something_new")
 	later.add("command entente something-new")
-	if changes := later.breakingChanges(now); len(changes) != 1 {
+	if changes := later.breakingChanges(now, nil); len(changes) != 1 {
 		t.Errorf("a new required key and a new command are reported as %q, want only the key", changes)
 	}
 }
 
-// breakingChanges describes each difference from a release that would break a user's scripts or files.
-func (f facts) breakingChanges(released facts) (changes []string) {
+// breakingChanges describes each difference from a release that would break a user's scripts or files, and is not listed.
+func (f facts) breakingChanges(released facts, listed breaks) (changes []string) {
 	for fact := range released {
-		if !f[fact] && !strings.Contains(fact, " requires ") {
+		if !f[fact] && !strings.Contains(fact, " requires ") && !listed.cover(fact, f) {
 			changes = append(changes, fmt.Sprintf("%q is no longer true", fact))
 		}
 	}
 	for fact := range f {
-		if object, _, ok := strings.Cut(fact, " requires "); ok && !released[fact] && released[object+" object"] {
+		if object, key, ok := strings.Cut(fact, " requires "); ok && !released[fact] && released[object+" object"] && !listed.has(key) {
 			changes = append(changes, fmt.Sprintf("the new rule %q makes valid files invalid", fact))
 		}
 	}
