@@ -48,7 +48,7 @@ generate: ## regenerate the protobuf code, the JSON Schemas and the generated do
 	go test ./bench/repo/metricsdoc ./bench/e2e/promises -update
 	go test ./connectors/rest -run SettingsReference -update
 
-budget: ## compare the size of the product with budget.txt
+budget: ## compare the numbers of commands and tables with budget.txt
 	go run ./bench/repo/budget
 
 SEEDS ?= 200

@@ -1,4 +1,4 @@
-// Command budget compares the size of the product with the ceilings in budget.txt. Run it in the repository's root.
+// Command budget compares the numbers of commands and tables with the ceilings in budget.txt. Run it in the repository's root.
 //
 // It exits with 1 if a figure exceeds its ceiling, or if a ceiling was not raised by a commit of its own that gives the
 // reason.
