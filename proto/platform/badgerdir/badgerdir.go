@@ -1,6 +1,7 @@
 // Package badgerdir repairs the directory of a Badger database after a crash or power loss, and
-// guards it against a full disk. Badger v4.9.6 refuses to open three states that a crash can leave,
-// although none of them loses data:
+// guards it against a full disk and against failing compactions; see [CompactionGate].
+//
+// Badger v4.9.6 refuses to open three states that a crash can leave, although none of them loses data:
 //
 //   - An empty log file. Badger creates a log before sizing it, and truncates a log before removing
 //     it.
@@ -45,13 +46,14 @@ func Repair(dir string) (missing bool, err error) {
 }
 
 // RepairVerified is like Repair for callers that cannot verify the database. It reads the newest tables
-// and the index of every table, and returns the rest, which may be nil, for verifying before their first use.
+// and the index of every table, and returns the rest for verifying before their first use.
 //
 // It returns ErrDamaged, now and on later calls, if what it reads fails its checksums. It also does so
 // if a table is missing from the directory or from the manifest, and the log with its data is gone.
 // The database must not use Badger's managed mode, and a compaction of its newest tables must never
 // produce empty output. RepairVerified also removes the logs that were already flushed.
 func RepairVerified(dir string) (rest *Unverified, err error) {
+	rest = newUnverified(dir, nil)
 	files, _ := tablesIn(dir) // listed first, because the manifest is created before any table
 	if _, err := os.Stat(filepath.Join(dir, badger.ManifestFilename)); errors.Is(err, fs.ErrNotExist) && len(files) > 0 {
 		return nil, fmt.Errorf("%w: %s is missing", ErrDamaged, badger.ManifestFilename) // Badger would delete all tables
@@ -69,7 +71,8 @@ func RepairVerified(dir string) (rest *Unverified, err error) {
 		if err != nil {
 			return err
 		}
-		if rest, err = newUnverified(dir, tables); err != nil {
+		rest = newUnverified(dir, tables)
+		if err := rest.markOpen(); err != nil {
 			return err
 		}
 		return removeFlushedLogs(dir, last)
@@ -114,19 +117,26 @@ func syncTableList(dir string) error {
 }
 
 func repair(dir string, check func(m *badger.Manifest, tables, lost []uint64) error) error {
-	f, err := os.OpenFile(filepath.Join(dir, badger.ManifestFilename), os.O_RDWR, 0)
-	if errors.Is(err, fs.ErrNotExist) {
+	path := filepath.Join(dir, badger.ManifestFilename)
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil
+	}
+	release, err := Lock(dir)
+	if errors.Is(err, ErrLocked) {
+		return nil // Badger takes the same lock and reports its holder
 	}
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	release, err := Lock(dir)
-	if err != nil {
-		return nil //nolint:nilerr // Badger takes the same lock and reports its holder
-	}
 	defer release() //nolint:errcheck // Badger reports a lock that was not released
+	if err := undoCompaction(dir); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
 	if err := truncateTorn(f); err != nil {
 		return err
 	}

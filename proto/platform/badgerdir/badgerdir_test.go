@@ -6,9 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
@@ -158,46 +156,5 @@ func TestFlushedLogDoesNotRestoreADeletedRow(t *testing.T) {
 	defer db.Close()
 	if err := db.View(func(txn *badger.Txn) error { _, err := txn.Get(key); return err }); !errors.Is(err, badger.ErrKeyNotFound) {
 		t.Errorf("got %v, want no row", err)
-	}
-}
-
-// The gate depends on a message of Badger. If an upgrade changes that, the compaction is not held up.
-func TestACompactionWaitsForRoom(t *testing.T) {
-	dir, asked := t.TempDir(), make(chan struct{}, 1)
-	var free atomic.Int64
-	gate := badgerdir.CompactionGate{Dir: dir, Space: func(string) (int64, int64, error) {
-		select {
-		case asked <- struct{}{}:
-		default:
-		}
-		return free.Load(), 1 << 30, nil
-	}}
-	db, err := badger.Open(badger.DefaultOptions(dir).WithLogger(gate).WithMemTableSize(1 << 20).WithValueThreshold(64 << 10).
-		WithCompression(options.None).WithNumLevelZeroTables(1).WithNumLevelZeroTablesStall(100))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	defer free.Store(1 << 30)
-	for i := range 100 {
-		if err := db.Update(func(tx *badger.Txn) error { return tx.Set([]byte{byte(i)}, make([]byte, 32<<10)) }); err != nil {
-			t.Fatal(err)
-		}
-	}
-	compacted := func() bool {
-		return slices.ContainsFunc(db.Tables(), func(t badger.TableInfo) bool { return t.Level > 0 })
-	}
-	for waits := 0; waits < 5 && !compacted(); {
-		select {
-		case <-asked:
-			waits++
-		case <-time.After(50 * time.Millisecond):
-		}
-	}
-	if compacted() {
-		t.Fatal("a compaction wrote a table to a full disk")
-	}
-	for free.Store(1 << 30); !compacted(); {
-		time.Sleep(10 * time.Millisecond)
 	}
 }

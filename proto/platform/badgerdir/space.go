@@ -1,15 +1,10 @@
 package badgerdir
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"log"
 	"os"
 	"path/filepath"
-	"strings"
-	"syscall"
-	"time"
 
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
@@ -67,55 +62,6 @@ func CheckSpace(space SpaceFunc, dir string, need int64) error {
 	}
 	const mib = 1 << 20
 	return fmt.Errorf("%w: %s has %d MiB free and needs %d MiB", ErrDiskFull, dir, free/mib, (need+mib-1)/mib)
-}
-
-// CompactionGate is a badger.Logger that logs only fatal errors, and holds up a compaction while the volume has no room for its next table.
-// Badger has no other hook there, and it would drop a table whose file it cannot create (badger#2198). Writes fail with ErrDiskFull
-// meanwhile, because they need more room.
-type CompactionGate struct {
-	Dir   string
-	Space SpaceFunc
-	// Unverified, which may be nil, is verified before a compaction writes anything. The compaction would otherwise copy
-	// damage to a table with valid checksums.
-	Unverified *Unverified
-}
-
-// tableBuilt begins the message that a compaction logs between building a table in memory and creating its file.
-const tableBuilt = "[%d] LOG Compact. Added"
-
-const gatePause = 100 * time.Millisecond
-
-// Debugf implements badger.Logger.
-func (g CompactionGate) Debugf(format string, _ ...any) {
-	if !strings.HasPrefix(format, tableBuilt) {
-		return
-	}
-	for {
-		// Damage is on record by now. Any other error, such as too many open files, may pass.
-		if err := g.Unverified.VerifyAll(context.Background()); err == nil || errors.Is(err, ErrDamaged) {
-			break
-		}
-		time.Sleep(gatePause)
-	}
-	// Several tables may be written at once. Together they are no larger than those that they replace.
-	for CheckSpace(g.Space, g.Dir, tablesInFlightBytes) != nil && CheckSpace(g.Space, g.Dir, NeededBytes(g.Dir)) != nil {
-		time.Sleep(gatePause)
-	}
-}
-
-// Infof implements badger.Logger.
-func (CompactionGate) Infof(string, ...any) {}
-
-// Warningf implements badger.Logger. Badger reports a failed compaction as a warning.
-func (g CompactionGate) Warningf(format string, args ...any) { g.Errorf(format, args...) }
-
-// Errorf implements badger.Logger. It ends the process with code 1 after an I/O error. Badger would retry a flush or a
-// compaction and then delete its inputs, although a sync after a failed one can succeed for data that the kernel has dropped.
-func (g CompactionGate) Errorf(format string, args ...any) {
-	// Badger does not wrap errors. Its text is not shown, because it can contain keys.
-	if strings.Contains(fmt.Sprintf(format, args...), syscall.EIO.Error()) {
-		log.Fatalf("entente: stopping after an input/output error in %s; check the disk, and start again", g.Dir)
-	}
 }
 
 // Guard checks the free space of an open database before each commit. If the file system supports

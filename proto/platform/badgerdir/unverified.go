@@ -21,7 +21,7 @@ import (
 // returns older rows or none. So each table is verified as a whole, before the first read that may touch it.
 
 // unverifiedFile exists while an open database has unverified tables. If a process leaves it behind, the next one verifies
-// all tables at once, because Badger may have crashed on a damaged table. Once damage is found, the file names it.
+// all tables at once, because Badger may have crashed on a damaged table. Once damage is found, the file describes it.
 const unverifiedFile = "UNVERIFIED"
 
 // Unverified has the tables of a database that RepairVerified has not read yet. The caller must call VerifyKey or
@@ -46,8 +46,8 @@ type unverifiedTable struct {
 	intact atomic.Bool
 }
 
-// newUnverified returns the tables that have not been verified, or nil if there are none.
-func newUnverified(dir string, tables []tableInfo) (*Unverified, error) {
+// newUnverified returns the tables that have not been verified.
+func newUnverified(dir string, tables []tableInfo) *Unverified {
 	u := &Unverified{dir: dir}
 	slices.SortFunc(tables, func(a, b tableInfo) int { return bytes.Compare(a.biggest, b.biggest) })
 	for _, t := range tables {
@@ -59,10 +59,16 @@ func newUnverified(dir string, tables []tableInfo) (*Unverified, error) {
 		}
 		u.levels[t.level] = append(u.levels[t.level], &unverifiedTable{id: t.id, biggest: t.biggest})
 	}
-	if len(u.levels) == 0 {
-		return nil, u.Close()
+	u.done.Store(len(u.levels) == 0)
+	return u
+}
+
+// markOpen creates unverifiedFile if there are unverified tables, and otherwise removes it.
+func (u *Unverified) markOpen() error {
+	if u.done.Load() {
+		return u.Close()
 	}
-	return u, os.WriteFile(filepath.Join(dir, unverifiedFile), nil, 0o600)
+	return os.WriteFile(filepath.Join(u.dir, unverifiedFile), nil, 0o600)
 }
 
 // wasInterrupted reports whether the last process ended abruptly while it had unverified tables. It returns ErrDamaged
@@ -75,7 +81,7 @@ func wasInterrupted(dir string) (bool, error) {
 	case err != nil:
 		return false, err
 	case len(damage) > 0:
-		return false, mismatch(string(damage))
+		return false, fmt.Errorf("%w: %s", ErrDamaged, damage)
 	}
 	return true, nil
 }
@@ -95,7 +101,7 @@ func (u *Unverified) VerifyScan(key []byte) (limit []byte, err error) {
 // verifyFrom verifies, in each level, the first n tables that end at or after key. It returns the least of the first tables' last keys.
 func (u *Unverified) verifyFrom(key []byte, n int) (limit []byte, err error) {
 	if u == nil || u.done.Load() {
-		return nil, nil
+		return nil, u.Damage()
 	}
 	for _, level := range u.levels {
 		i, _ := slices.BinarySearchFunc(level, key, func(t *unverifiedTable, key []byte) int { return bytes.Compare(t.biggest, key) })
@@ -114,7 +120,7 @@ func (u *Unverified) verifyFrom(key []byte, n int) (limit []byte, err error) {
 // VerifyAll verifies the remaining tables. It returns ctx.Err() if ctx ends first.
 func (u *Unverified) VerifyAll(ctx context.Context) error {
 	if u == nil || u.done.Load() {
-		return nil
+		return u.Damage()
 	}
 	for _, t := range slices.Concat(u.levels...) {
 		if err := ctx.Err(); err != nil {
@@ -140,22 +146,23 @@ func (u *Unverified) verify(t *unverifiedTable) error {
 	_, err := readTable(u.dir, t.id, true)
 	// A compaction deletes a table without passing the gate only if it could read nothing of that table.
 	if errors.Is(err, ErrDamaged) || errors.Is(err, fs.ErrNotExist) {
-		return u.recordDamage(table.IDToFilename(t.id))
+		return u.RecordDamage(table.IDToFilename(t.id) + checksumsDiffer)
 	}
 	t.intact.Store(err == nil)
 	return err
 }
 
-// recordDamage makes the finding durable, because a compaction may then copy the damaged rows to a table with valid checksums.
-func (u *Unverified) recordDamage(file string) error {
+// RecordDamage marks the database as damaged, and returns an error that wraps ErrDamaged and contains finding. The mark is
+// durable, because a compaction may then copy the damaged rows to a table with valid checksums. u must not be nil.
+func (u *Unverified) RecordDamage(finding string) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	err := errors.Join(mismatch(file), atomicfile.WriteFile(filepath.Join(u.dir, unverifiedFile), []byte(file)))
+	err := errors.Join(fmt.Errorf("%w: %s", ErrDamaged, finding), atomicfile.WriteFile(filepath.Join(u.dir, unverifiedFile), []byte(finding)))
 	u.damage.Store(&err)
 	return err
 }
 
-// Damage returns an error that wraps ErrDamaged if a damaged table has been found, and otherwise nil.
+// Damage returns an error that wraps ErrDamaged if damage has been found, and otherwise nil.
 func (u *Unverified) Damage() error {
 	if u == nil {
 		return nil
@@ -182,6 +189,6 @@ func (u *Unverified) Close() error {
 	return nil
 }
 
-func mismatch(file string) error {
-	return fmt.Errorf("%w: %s does not match its checksums", ErrDamaged, file)
-}
+const checksumsDiffer = " does not match its checksums"
+
+func mismatch(file string) error { return fmt.Errorf("%w: %s", ErrDamaged, file+checksumsDiffer) }
