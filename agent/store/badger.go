@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
@@ -63,6 +64,7 @@ type Badger struct {
 	db    *badger.DB
 	// unverified has the data files that no read has needed since Open.
 	unverified *badgerdir.Unverified
+	verified   atomic.Bool // Verify has succeeded since Open
 
 	// commitMu makes a transaction's snapshot and its fronts belong to the same commit.
 	commitMu sync.RWMutex
@@ -71,8 +73,9 @@ type Badger struct {
 	update chan struct{} // held by the running update; guards the fields below
 	syncer dirSyncer
 	guard  badgerdir.Guard
-	values []byte // see badgerTx.spare
-	failed error  // set when the files may differ from the state in memory
+	digest *digest // of the last commit; nil until AddDigest in an old store
+	values []byte  // see badgerTx.spare
+	failed error   // set when the files may differ from the state in memory
 }
 
 // Open opens or creates the store in dir. Only one process may have it open. The caller must Close the store.
@@ -134,6 +137,9 @@ func (s *Badger) open() error {
 	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {
 		return errors.Join(fmt.Errorf("agent store: %w", err), s.Close())
 	}
+	if err := s.loadDigest(); err != nil {
+		return errors.Join(err, s.Close())
+	}
 	return nil
 }
 
@@ -191,6 +197,7 @@ type updateTx struct {
 func (s *Badger) beginUpdate() updateTx {
 	tx := s.begin()
 	tx.writes, tx.written, tx.fronts = map[string][]byte{}, map[byte]*writtenKeys{}, new(*tx.fronts)
+	tx.stored = map[string]storedRow{}
 	return updateTx{tx, s}
 }
 
@@ -208,6 +215,7 @@ func (t updateTx) CommitRow(key, value []byte) error {
 	t.discard()
 	next := t.store.begin()
 	t.txn, t.iter, t.fronts = next.txn, nil, new(*next.fronts)
+	delete(t.stored, string(key))
 	return nil
 }
 
@@ -226,8 +234,17 @@ func (s *Badger) commit(tx *badgerTx) error {
 	if err != nil {
 		return err
 	}
+	next := s.digest
+	if next != nil && len(changes) > 0 {
+		next = next.after(changes)
+		changes = append(changes, next.change())
+	}
 	tx.fronts.commit(tx)
-	return s.write(changes, tx.fronts)
+	if err := s.write(changes, tx.fronts); err != nil {
+		return err
+	}
+	s.digest = next
+	return nil
 }
 
 // write commits and syncs one transaction of Badger, after which the store has the fronts next.

@@ -15,9 +15,11 @@ import (
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
-// ErrDamaged means that a row or file does not match its checksum, or that a file is missing. The
+// ErrDamaged means that a row or file does not match its checksum, or that a row or file is missing. The
 // contents of such a store must not be trusted.
 var ErrDamaged = errors.New("agent store is damaged")
+
+var errRowChecksum = fmt.Errorf("%w: a row does not match its checksum", ErrDamaged)
 
 var errInvalidKey = errors.New("agent store: a key is empty, too long or reserved")
 
@@ -45,7 +47,7 @@ func checkedValue(item *badger.Item) (b []byte, err error) {
 	}
 	n := len(b) - crc32.Size
 	if n < 0 || binary.BigEndian.Uint32(b[n:]) != checksum(item.Key(), b[:n]) {
-		return nil, fmt.Errorf("%w: a row does not match its checksum", ErrDamaged)
+		return nil, errRowChecksum
 	}
 	return b[:n:n], nil
 }
@@ -64,6 +66,8 @@ type badgerTx struct {
 	// written has the keys of writes by table, which is a key's first byte. The first sorted of each are in order.
 	written map[byte]*writtenKeys
 	spare   []byte // memory for the values of writes, which the next update uses again
+	// stored describes the committed rows that an update has looked up, which saves the commit a second lookup. It is nil in a view.
+	stored map[string]storedRow
 }
 
 type writtenKeys struct {
@@ -113,11 +117,23 @@ func (t *badgerTx) getStored(key []byte) ([]byte, bool, error) {
 		return nil, false, nil
 	}
 	item, err := t.item(key)
-	if item == nil {
+	if err != nil {
 		return nil, false, err
 	}
-	value, err := t.valueOf(item)
-	return value, err == nil, err
+	var row storedRow
+	var value []byte
+	if item != nil {
+		if row, err = describe(item); err != nil {
+			return nil, false, err
+		}
+		if value, err = t.valueOf(item); err != nil {
+			return nil, false, err
+		}
+	}
+	if t.stored != nil {
+		t.stored[string(key)] = row
+	}
+	return value, row.exists, nil
 }
 
 func (t *badgerTx) Set(key, value []byte) error {
@@ -149,13 +165,11 @@ func (t *badgerTx) write(key, value []byte) error {
 	return nil
 }
 
-// comparedMax is the number of writes up to which a commit leaves out the rows that do not change. An idle agent then needs no syncs.
-const comparedMax = 32
-
 // change is the write of one key. A nil value deletes it.
 type change struct {
 	key, value []byte
 	meta       byte
+	old        storedRow // the row that it replaces
 }
 
 // sizeOf returns an upper bound on what the changes add to Badger's write-ahead log.
@@ -167,21 +181,21 @@ func sizeOf(changes []change) (size int) {
 	return size
 }
 
-// changes returns the writes of t, in no order.
+// changes returns the writes of t, in no order. It leaves out those that change nothing, so an idle agent needs no syncs.
 func (t *badgerTx) changes() ([]change, error) {
-	changes := make([]change, 0, len(t.writes))
+	changes := make([]change, 0, len(t.writes)+1) // the digest follows
 	for k, value := range t.writes {
 		key := []byte(k)
-		if value == nil || len(t.writes) <= comparedMax {
-			old, exists, err := t.getStored(key)
+		if old, known := t.stored[k]; !known || old.mayEqual(key, value) {
+			oldValue, exists, err := t.getStored(key)
 			if err != nil {
 				return nil, err
 			}
-			if exists == (value != nil) && bytes.Equal(old, value) {
+			if exists == (value != nil) && bytes.Equal(oldValue, value) {
 				continue
 			}
 		}
-		changes = append(changes, change{key: key, value: value})
+		changes = append(changes, change{key: key, value: value, old: t.stored[k]})
 	}
 	return changes, nil
 }

@@ -44,17 +44,24 @@ func verifyError(err error) error {
 	return fmt.Errorf("agent store: %w", err)
 }
 
-// Verify checks the data files that no read has needed since Open, while the store is in use. It returns
-// ErrDamaged if one is corrupt, and nil if ctx ends first.
+// Verify checks the data files that no read has needed since Open, and compares all rows with their digest, while the store
+// is in use. It returns ErrDamaged if a file is corrupt or a row is lost, and nil if ctx ends first. After it has
+// succeeded once, it reads nothing again.
 func (s *Badger) Verify(ctx context.Context) error {
-	if err := s.unverified.VerifyAll(ctx); !errors.Is(err, ctx.Err()) {
-		return verifyError(err)
+	if s.verified.Load() {
+		return verifyError(s.unverified.Damage())
 	}
-	return nil
+	err := s.verifyDigest(ctx)
+	if err == nil {
+		s.verified.Store(true)
+	} else if errors.Is(err, ctx.Err()) {
+		return nil
+	}
+	return err
 }
 
-// HasDamagedFile reports whether a read or Verify has found a corrupt data file. All further reads then return
-// ErrDamaged, and so does the next Open.
+// HasDamagedFile reports whether a read or Verify has found a corrupt data file, or Verify a lost row. All further reads
+// of the files then return ErrDamaged, and so does the next Open.
 func (s *Badger) HasDamagedFile() bool { return s.unverified.Damage() != nil }
 
 // isEnvironmental reports whether the database failed to open because of a lock, permissions

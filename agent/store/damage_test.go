@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -119,5 +120,33 @@ func TestDamageThatOpenHasNotReadIsFoundBeforeUse(t *testing.T) {
 				t.Errorf("the next Open: %v, want ErrDamaged", err)
 			}
 		})
+	}
+}
+
+func TestFailedCompactionStopsTheProcessAndLosesNothing(t *testing.T) {
+	t.Parallel()
+	prepare := func() string {
+		dir := t.TempDir()
+		s := openBadger(t, dir)
+		err := s.Update(func(tx store.Tx) error { return tx.Set([]byte("a"), nil) })
+		if err := errors.Join(err, putRow(s), s.Close()); err != nil {
+			t.Fatal(err)
+		}
+		return dir
+	}
+	dir, output, code := badgertest.RunInChild(t, prepare, func(dir string) {
+		s := openBadger(t, dir)
+		badgertest.BlockTables(t, filepath.Join(dir, "db"), 0, 10)
+		if err := s.Compact(); err != nil {
+			t.Fatal(err)
+		}
+	})
+	if code != 1 || !strings.Contains(output, "only 0 of its 1 files") {
+		t.Errorf("the process ended with code %d: %s", code, output)
+	}
+	s := openBadger(t, dir)
+	wantOnlyRow(t, s, dir)
+	if err := s.Verify(t.Context()); err != nil {
+		t.Error(err)
 	}
 }

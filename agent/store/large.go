@@ -9,8 +9,6 @@ import (
 	"slices"
 
 	"github.com/dgraph-io/badger/v4"
-
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Badger's transactions hold about a megabyte, and a record with many long fields needs more. Its value log would take
@@ -18,7 +16,7 @@ import (
 // its rows then refer to them. The parts of a transaction that did not commit are overwritten by the next one.
 
 const (
-	// partsKey holds the next free number, and then the tables that have had parts. It is also the prefix of the parts' keys.
+	// partsKey begins with the next free number. It is also the prefix of the parts' keys.
 	// No row can have it; see isValidKey.
 	partsKey  = "!badger-parts"
 	partBytes = valueBytesMax / 2
@@ -79,21 +77,9 @@ func (t *badgerTx) item(key []byte) (*badger.Item, error) {
 
 // fit returns the changes of tx in a form that fits into one transaction of Badger, unless it has too many small rows.
 func (s *Badger) fit(tx *badgerTx, changes []change) ([]change, error) {
-	counter, err := tx.item([]byte(partsKey))
+	changes, err := tx.deleteOldParts(changes)
 	if err != nil {
 		return nil, err
-	}
-	var next uint64
-	var tables []byte
-	if counter != nil {
-		value, err := checkedValue(counter)
-		if err != nil || len(value) < 8 {
-			return nil, cmp.Or(err, ErrDamaged)
-		}
-		next, tables = binary.BigEndian.Uint64(value), value[8:]
-		if changes, err = tx.deleteOldParts(changes, tables); err != nil {
-			return nil, err
-		}
 	}
 	size := sizeOf(changes)
 	switch {
@@ -102,6 +88,10 @@ func (s *Badger) fit(tx *badgerTx, changes []change) ([]change, error) {
 	case size < valueBytesMax:
 		return changes, nil
 	}
+	next, err := tx.nextPart()
+	if err != nil {
+		return nil, err
+	}
 	slices.SortFunc(changes, func(a, b change) int { return cmp.Or(len(b.value)-len(a.value), bytes.Compare(a.key, b.key)) })
 	var parts []change
 	for i := 0; i < len(changes) && size >= valueBytesMax && len(changes[i].value) >= movedBytesMin; i++ {
@@ -109,7 +99,6 @@ func (s *Badger) fit(tx *badgerTx, changes []change) ([]change, error) {
 		for part := range slices.Chunk(c.value, partBytes) {
 			parts, next = append(parts, change{key: partKey(next), value: part}), next+1
 		}
-		tables = lists.Add(tables, c.key[0])
 		size -= len(c.value) - 16
 		c.value, c.meta = binary.BigEndian.AppendUint64(ref, next), inParts
 	}
@@ -123,13 +112,26 @@ func (s *Badger) fit(tx *badgerTx, changes []change) ([]change, error) {
 		}
 		parts = parts[n:]
 	}
-	return append(changes, change{key: []byte(partsKey), value: append(binary.BigEndian.AppendUint64(nil, next), tables...)}), nil
+	return append(changes, change{key: []byte(partsKey), value: binary.BigEndian.AppendUint64(nil, next)}), nil
 }
 
-// deleteOldParts adds the deletions of the parts that the changed rows of some tables have had. It reads those rows again.
-func (t *badgerTx) deleteOldParts(changes []change, tables []byte) ([]change, error) {
+// nextPart returns the first number that no row's part has had.
+func (t *badgerTx) nextPart() (uint64, error) {
+	counter, err := t.item([]byte(partsKey))
+	if counter == nil {
+		return 0, err
+	}
+	value, err := checkedValue(counter)
+	if err != nil || len(value) < 8 {
+		return 0, cmp.Or(err, ErrDamaged)
+	}
+	return binary.BigEndian.Uint64(value), nil
+}
+
+// deleteOldParts adds the deletions of the parts that the changed rows have had.
+func (t *badgerTx) deleteOldParts(changes []change) ([]change, error) {
 	for _, c := range changes {
-		if !slices.Contains(tables, c.key[0]) {
+		if !c.old.inParts {
 			continue
 		}
 		item, err := t.item(c.key)

@@ -19,7 +19,7 @@ func setAll(s Store, rows map[string][]byte) error {
 	})
 }
 
-func wantRows(t *testing.T, s Store, want map[string][]byte) {
+func wantRows(t *testing.T, s *Badger, want map[string][]byte) {
 	t.Helper()
 	got := map[string][]byte{}
 	err := s.View(func(tx Tx) error {
@@ -34,6 +34,7 @@ func wantRows(t *testing.T, s Store, want map[string][]byte) {
 	if err != nil || !maps.EqualFunc(got, want, bytes.Equal) {
 		t.Fatalf("%d rows that differ from the %d written: %v", len(got), len(want), err)
 	}
+	check(t, s.verifyDigest(t.Context()))
 }
 
 func countParts(s *Badger) (n int) {

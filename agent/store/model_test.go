@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/badgertest"
 )
 
-func openStore(t *testing.T, dir string) *Badger {
+func openStore(t testing.TB, dir string) *Badger {
 	t.Helper()
 	s, err := Open(dir)
 	if err != nil {
@@ -116,6 +116,7 @@ func TestBadgerMatchesMemory(t *testing.T) {
 				return err
 			})
 		}))
+		check(t, s.verifyDigest(t.Context()))
 		switch round % 8 {
 		case 3:
 			s = openStore(t, crashCopy(t, s))
@@ -160,7 +161,7 @@ func TestEveryNewLogIsSynced(t *testing.T) {
 	}
 }
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -54,6 +55,11 @@ func (s *Badger) copyTo(dir string) error {
 	}
 	if err := badgerdir.CheckSpace(s.space, s.dir, need); err != nil {
 		return err
+	}
+	if s.digest != nil { // the copy gets a new digest, which would hide a loss
+		if err := s.verifyDigest(context.Background()); err != nil {
+			return err
+		}
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return err

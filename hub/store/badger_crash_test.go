@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/platform/badgertest"
 )
 
@@ -95,4 +97,30 @@ func TestSmallerTablesAfterACrash(t *testing.T) {
 	if item, err := txn.Get(fmt.Appendf(nil, "row %d", rows-1)); err != nil || item.ValueSize() != bytes {
 		t.Errorf("a row is gone: %v", err)
 	}
+}
+
+func TestFailedCompactionStopsTheProcessAndLosesNothing(t *testing.T) {
+	var want *state.Image
+	prepare := func() string {
+		dir := t.TempDir()
+		s := mustOpen(t, dir)
+		h := newHubIn(t, s)
+		for i := range 60 {
+			h.step(t, i)
+		}
+		checkpoint(t, s, h.Machine)
+		want = h.Image()
+		must(0, s.Close())
+		return dir
+	}
+	dir, output, code := badgertest.RunInChild(t, prepare, func(dir string) {
+		db := mustOpen(t, dir).db.Load()
+		must(0, db.Write([]state.Row{{Key: []byte("dropped"), Value: []byte{1}}}))
+		badgertest.BlockTables(t, db.dir, 1, 10)         // the first table is that of the memtable
+		must(0, db.badger.DropPrefix([]byte("dropped"))) // flushes the memtable, and compacts level 0
+	})
+	if code != 1 || !strings.Contains(output, "only 0 of its 1 files") {
+		t.Errorf("the process ended with code %d: %s", code, output)
+	}
+	mustEqual(t, mustOpen(t, dir), want)
 }
