@@ -127,7 +127,7 @@ func (s *Badger) openVerified() error {
 
 // open opens or creates the database.
 func (s *Badger) open() error {
-	db, err := openDatabase(databaseOptions(s.dir).WithLogger(badgerdir.CompactionGate{Dir: s.dir, Space: s.space, Unverified: s.unverified}))
+	db, err := openDatabase(badgerdir.WithGate(databaseOptions(s.dir), s.space, s.unverified))
 	if err != nil {
 		return err
 	}
@@ -147,7 +147,6 @@ func databaseOptions(dir string) badger.Options {
 	opts := badger.DefaultOptions(dir)
 	opts.TableSizeMultiplier = 1
 	return opts.
-		WithLogger(nil).
 		WithSyncWrites(true).
 		WithMemTableSize(memTableBytes).
 		WithNumMemtables(1).

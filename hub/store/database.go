@@ -64,8 +64,7 @@ func openDatabase(dir string, generation uint64, opts Options) (db *database, er
 	}
 	// Badger's block checksums stay off. It would skip a damaged block and return older rows, whereas
 	// the checksum of a row reports the damage.
-	db.badger, err = badger.OpenManaged(badger.DefaultOptions(db.dir).
-		WithLogger(badgerdir.CompactionGate{Dir: db.dir, Space: atomicfile.Space}).
+	db.badger, err = badger.OpenManaged(badgerdir.WithGate(badger.DefaultOptions(db.dir), atomicfile.Space, nil).
 		WithMetricsEnabled(false).
 		WithMemTableSize(tables).
 		WithNumMemtables(2).

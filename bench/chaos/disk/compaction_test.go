@@ -26,7 +26,7 @@ func withDatabase(root string, use func(*badger.DB) error) error {
 	if _, err := badgerdir.RepairVerified(dir); err != nil {
 		return err
 	}
-	db, err := badger.Open(badger.DefaultOptions(dir).WithLogger(badgerdir.CompactionGate{Dir: dir, Space: atomicfile.Space}).
+	db, err := badger.Open(badgerdir.WithGate(badger.DefaultOptions(dir), atomicfile.Space, nil).
 		WithCompression(options.None).WithBlockCacheSize(0).WithMemTableSize(1 << 20).WithValueThreshold(1 << 15).
 		WithValueLogFileSize(1 << 20).WithBaseTableSize(64 << 10).WithNumLevelZeroTables(1).WithNumCompactors(0))
 	if err != nil {

@@ -23,7 +23,7 @@ const flushEnv = "ENTENTE_FLUSH"
 // flushWhenTold opens a database, prints a line, and waits for the end of its input. It then fills
 // several memtables without a sync of its own.
 func flushWhenTold(dir string) error {
-	db, err := badger.Open(badger.DefaultOptions(dir).WithLogger(badgerdir.CompactionGate{Dir: dir, Space: atomicfile.Space}).
+	db, err := badger.Open(badgerdir.WithGate(badger.DefaultOptions(dir), atomicfile.Space, nil).
 		WithMemTableSize(1 << 20).WithValueThreshold(1 << 15).WithValueLogFileSize(1 << 20))
 	if err != nil {
 		return err

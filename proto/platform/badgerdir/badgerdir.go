@@ -1,5 +1,5 @@
 // Package badgerdir repairs the directory of a Badger database after a crash or power loss, and
-// guards it against a full disk and against failing compactions; see [CompactionGate].
+// guards it against a full disk and against failing compactions; see [WithGate].
 //
 // Badger v4.9.6 refuses to open three states that a crash can leave, although none of them loses data:
 //

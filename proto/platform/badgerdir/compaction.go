@@ -35,12 +35,13 @@ const undoFile = "MANIFEST-UNDO"
 //go:linkname badgerSyncManifest github.com/dgraph-io/badger/v4.syncFunc
 var badgerSyncManifest func(*os.File) error
 
-func init() {
+// hookManifestSyncs makes all databases of the process use syncManifest.
+var hookManifestSyncs = sync.OnceFunc(func() {
 	if badgerSyncManifest == nil {
 		panic("badgerdir: this version of Badger has no variable syncFunc, so compactions cannot be checked")
 	}
 	badgerSyncManifest = syncManifest
-}
+})
 
 // syncManifest syncs a change of the manifest f, or ends the process. If it returned an error, Badger would delete
 // tables that the manifest lists by now.

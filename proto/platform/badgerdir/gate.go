@@ -10,22 +10,30 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/dgraph-io/badger/v4"
 )
 
-// CompactionGate is a badger.Logger that makes a database keep its rows or end the process, whatever makes a compaction
-// or a flush fail. It is a logger because Badger has no option for a hook in those places.
+// WithGate returns opts with a gate that makes the database keep its rows or end the process, whatever makes a compaction
+// or a flush fail. The gate takes the place of the logger, because Badger has no option for a hook in those places.
+// Repair or RepairVerified must run before the database is opened.
 //
 // The gate admits one compaction of the database at a time, and lets it delete its input only if it has created all of its
 // tables; see compaction. It also holds up a compaction while the volume has no room for the next table. Writes fail with
 // ErrDiskFull meanwhile, because they need more room.
 //
-// After the gate has ended a process, Repair or RepairVerified must run before the database is opened.
-type CompactionGate struct {
-	Dir   string // must be the Dir of Badger's options
-	Space SpaceFunc
-	// Unverified, which may be nil, is verified before a compaction writes anything. The compaction would otherwise copy
-	// damage to a table with valid checksums.
-	Unverified *Unverified
+// unverified, which may be nil, is verified before a compaction writes anything. The compaction would otherwise copy
+// damage to a table with valid checksums.
+func WithGate(opts badger.Options, space SpaceFunc, unverified *Unverified) badger.Options {
+	hookManifestSyncs()
+	return opts.WithLogger(gate{dir: opts.Dir, space: space, unverified: unverified})
+}
+
+// gate is the badger.Logger of WithGate.
+type gate struct {
+	dir        string
+	space      SpaceFunc
+	unverified *Unverified
 }
 
 // These are the beginnings of Badger's log formats.
@@ -45,51 +53,51 @@ const levelsChanged = "there is a non-empty level"
 const gatePause = 100 * time.Millisecond
 
 // Debugf implements badger.Logger.
-func (g CompactionGate) Debugf(format string, args ...any) {
+func (g gate) Debugf(format string, args ...any) {
 	if !strings.HasPrefix(format, tableBuilt) {
 		return
 	}
 	compactor, keys := args[0].(int), args[1].(uint64)
-	c := joinCompaction(g.Dir, compactor)
+	c := joinCompaction(g.dir, compactor)
 	for {
 		// Damage is on record by now. Any other error, such as too many open files, may pass.
-		if err := g.Unverified.VerifyAll(context.Background()); err == nil || errors.Is(err, ErrDamaged) {
+		if err := g.unverified.VerifyAll(context.Background()); err == nil || errors.Is(err, ErrDamaged) {
 			break
 		}
 		time.Sleep(gatePause)
 	}
 	// Several tables may be written at once. Together they are no larger than those that they replace.
-	for CheckSpace(g.Space, g.Dir, tablesInFlightBytes) != nil && CheckSpace(g.Space, g.Dir, NeededBytes(g.Dir)) != nil {
+	for CheckSpace(g.space, g.dir, tablesInFlightBytes) != nil && CheckSpace(g.space, g.dir, NeededBytes(g.dir)) != nil {
 		time.Sleep(gatePause)
 	}
 	if err := c.beforeTable(keys > 0); err != nil {
-		stop(g.Dir, "a compaction failed: "+err.Error())
+		stop(g.dir, "a compaction failed: "+err.Error())
 	}
 }
 
 // Infof implements badger.Logger.
-func (CompactionGate) Infof(string, ...any) {}
+func (gate) Infof(string, ...any) {}
 
 // Warningf implements badger.Logger. Badger reports a failed compaction as a warning.
-func (g CompactionGate) Warningf(format string, args ...any) { g.Errorf(format, args...) }
+func (g gate) Warningf(format string, args ...any) { g.Errorf(format, args...) }
 
 // Errorf implements badger.Logger. It ends the process after a failed compaction or flush, and after any I/O error.
 //
 // Badger would try again, which is not safe. Its manifest may be half written, or list a table that it has deleted. And a
 // sync after a failed one can succeed for data that the kernel has dropped.
-func (g CompactionGate) Errorf(format string, args ...any) {
+func (g gate) Errorf(format string, args ...any) {
 	switch {
 	case strings.HasPrefix(format, compactionFailed):
 		if text := fmt.Sprint(args[1]); !strings.HasPrefix(text, levelsChanged) {
 			// Only the system's error at the end is shown, because the text before it can contain keys.
-			stop(g.Dir, "a compaction failed: "+lastPart(text))
+			stop(g.dir, "a compaction failed: "+lastPart(text))
 		}
 	case strings.HasPrefix(format, flushFailed), strings.HasPrefix(format, newLogFailed):
-		if _, err := os.Stat(g.Dir); !errors.Is(err, fs.ErrNotExist) { // a removed database has no rows to keep
-			stop(g.Dir, "a file could not be written: "+strings.ReplaceAll(fmt.Sprint(args[0]), "\n", "; "))
+		if _, err := os.Stat(g.dir); !errors.Is(err, fs.ErrNotExist) { // a removed database has no rows to keep
+			stop(g.dir, "a file could not be written: "+strings.ReplaceAll(fmt.Sprint(args[0]), "\n", "; "))
 		}
 	case strings.Contains(fmt.Sprintf(format, args...), syscall.EIO.Error()): // Badger does not wrap errors
-		stop(g.Dir, "the disk failed: "+syscall.EIO.Error())
+		stop(g.dir, "the disk failed: "+syscall.EIO.Error())
 	}
 }
 

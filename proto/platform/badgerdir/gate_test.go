@@ -45,13 +45,13 @@ func uncompacted(t *testing.T) string {
 
 // faultyGate calls fault once, when the first table of a compaction has passed the gate and is about to be created.
 type faultyGate struct {
-	badgerdir.CompactionGate
+	badger.Logger
 	once  sync.Once
 	fault func()
 }
 
 func (g *faultyGate) Debugf(format string, args ...any) {
-	if g.CompactionGate.Debugf(format, args...); strings.Contains(format, "LOG Compact. Added") {
+	if g.Logger.Debugf(format, args...); strings.Contains(format, "LOG Compact. Added") {
 		g.once.Do(g.fault)
 	}
 }
@@ -59,8 +59,9 @@ func (g *faultyGate) Debugf(format string, args ...any) {
 // openGated opens a database that compacts only in Flatten, into tables of half a batch.
 func openGated(t *testing.T, dir string, fault func(*badger.DB)) (db *badger.DB) {
 	t.Helper()
-	gate := &faultyGate{CompactionGate: badgerdir.CompactionGate{Dir: dir, Space: atomicfile.Space}, fault: func() { fault(db) }}
-	db, err := badger.Open(badger.DefaultOptions(dir).WithLogger(gate).WithCompression(options.None).WithBlockCacheSize(0).
+	opts := badgerdir.WithGate(badger.DefaultOptions(dir), atomicfile.Space, nil)
+	gate := &faultyGate{Logger: opts.Logger, fault: func() { fault(db) }}
+	db, err := badger.Open(opts.WithLogger(gate).WithCompression(options.None).WithBlockCacheSize(0).
 		WithMemTableSize(1 << 20).WithValueThreshold(1 << 16).WithValueLogFileSize(1 << 20).
 		WithBaseTableSize(256 << 10).WithNumLevelZeroTables(1).WithNumCompactors(0))
 	check(t, err)
@@ -139,7 +140,7 @@ func TestFlushDuringAFailingCompactionIsKept(t *testing.T) {
 // empty tables. The gate must stop none of them.
 func TestSoundCompactionsCommit(t *testing.T) {
 	dir := t.TempDir()
-	db, err := badger.Open(badger.DefaultOptions(dir).WithLogger(badgerdir.CompactionGate{Dir: dir, Space: atomicfile.Space}).
+	db, err := badger.Open(badgerdir.WithGate(badger.DefaultOptions(dir), atomicfile.Space, nil).
 		WithCompression(options.None).WithBlockCacheSize(0).WithMemTableSize(256 << 10).WithValueThreshold(32 << 10).
 		WithValueLogFileSize(1 << 20).WithBaseTableSize(64 << 10).WithBaseLevelSize(256 << 10).WithLevelSizeMultiplier(2).
 		WithNumCompactors(2).WithNumLevelZeroTables(2).WithNumLevelZeroTablesStall(4))
@@ -211,14 +212,14 @@ func TestFailedFlushStopsTheProcess(t *testing.T) {
 func TestACompactionWaitsForRoom(t *testing.T) {
 	dir, asked := t.TempDir(), make(chan struct{}, 1)
 	var free atomic.Int64
-	gate := badgerdir.CompactionGate{Dir: dir, Space: func(string) (int64, int64, error) {
+	space := func(string) (int64, int64, error) {
 		select {
 		case asked <- struct{}{}:
 		default:
 		}
 		return free.Load(), 1 << 30, nil
-	}}
-	db, err := badger.Open(badger.DefaultOptions(dir).WithLogger(gate).WithMemTableSize(1 << 20).WithValueThreshold(64 << 10).
+	}
+	db, err := badger.Open(badgerdir.WithGate(badger.DefaultOptions(dir), space, nil).WithMemTableSize(1 << 20).WithValueThreshold(64 << 10).
 		WithCompression(options.None).WithNumLevelZeroTables(1).WithNumLevelZeroTablesStall(100))
 	if err != nil {
 		t.Fatal(err)

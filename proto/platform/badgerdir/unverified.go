@@ -25,7 +25,7 @@ import (
 const unverifiedFile = "UNVERIFIED"
 
 // Unverified has the tables of a database that RepairVerified has not read yet. The caller must call VerifyKey or
-// VerifyScan before each read, give it to the CompactionGate, and Close it after the database.
+// VerifyScan before each read, give it to WithGate, and Close it after the database.
 //
 // An error that wraps ErrDamaged is returned by all later calls too, and by RepairVerified. A nil *Unverified has no
 // tables. Its methods are safe for concurrent use.
