@@ -11,7 +11,8 @@
 //
 // The subpackages supply Raft's dependencies and work around known library issues:
 // transport (network), raftlog (log, term and vote) and fsm (state machine and
-// snapshots). disk and failstop monitor the node; recovery rebuilds its directory offline.
+// snapshots). The type follower corrects how Raft handles a leader's messages.
+// disk and failstop monitor the node; recovery rebuilds its directory offline.
 //
 // Within hub, it may import state/..., disk, failstop, fsm, raftlog, recovery, store and transport.
 package replica

@@ -93,7 +93,7 @@ func (r *Replica) updateLeadership() {
 // guarantee: a suspended leader may have been replaced, and a follower may apply an entry before
 // the leader does. ReadBarrier confirms leadership with a quorum and writes nothing to the log.
 func (r *Replica) ReadBarrier() bool {
-	if !r.Leading() || r.awaitUnless(r.raft.VerifyLeader(), r.watchdog.Stalled()) != nil {
+	if _, ok := r.ConfirmLeadership(); !ok {
 		return false
 	}
 	for committed := r.raft.CommitIndex(); r.Leading(); time.Sleep(time.Millisecond) {
@@ -111,12 +111,39 @@ type leadership struct {
 	since time.Time
 }
 
-// ConfirmLeadership confirms with a quorum that this node is the leader. It returns a time, with a
-// monotonic reading, since which no other node has been able to do so.
+// ConfirmLeadership confirms with a quorum that this node was the leader when the call began. It
+// returns a time, with a monotonic reading, since which no other node has been able to do so.
 func (r *Replica) ConfirmLeadership() (since time.Time, ok bool) {
 	if !r.Leading() {
 		return since, false
 	}
-	l := r.leadership.Load()
-	return l.since, r.awaitUnless(r.raft.VerifyLeader(), r.watchdog.Stalled()) == nil && r.Leading() && r.raft.CurrentTerm() == l.term
+	l, began := r.leadership.Load(), time.Now()
+	// VerifyLeader sends heartbeats at once. Its success proves nothing, because it also counts
+	// learners and responses to earlier requests.
+	if r.awaitUnless(r.raft.VerifyLeader(), r.watchdog.Stalled()) != nil {
+		return since, false
+	}
+	for ; r.Leading() && r.raft.CurrentTerm() == l.term; time.Sleep(time.Millisecond) {
+		if r.isConfirmed(l.term, began) {
+			return l.since, true
+		}
+	}
+	return since, false // without a quorum, Raft steps down after Config.LeaderLease
+}
+
+// isConfirmed reports whether a majority of the voters have accepted this node as the leader of term,
+// in response to requests that were sent after the given time.
+func (r *Replica) isConfirmed(term uint64, after time.Time) bool {
+	voters, confirmed := 0, 0
+	for _, server := range r.servers() {
+		if server.Suffrage != raft.Voter {
+			continue
+		}
+		voters++
+		f, known := r.transport.Follower(string(server.ID), term)
+		if string(server.ID) == r.cfg.Node || known && f.ConfirmedAt.After(after) {
+			confirmed++
+		}
+	}
+	return confirmed > voters/2
 }

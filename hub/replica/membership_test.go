@@ -5,6 +5,8 @@ package replica
 import (
 	"errors"
 	"testing"
+
+	"github.com/hashicorp/raft"
 )
 
 func TestSecondMembershipChangeIsRefused(t *testing.T) {
@@ -38,5 +40,19 @@ func TestRemovedLearnerIsNotPromoted(t *testing.T) {
 	err := leader.promote("n4")
 	if members := leader.Members(); err == nil || len(members) != 3 {
 		t.Fatalf("promote: %v; members %+v, want an error and 3 members", err, members)
+	}
+}
+
+// A membership change that a change of the leader interrupts has the same errors as a command.
+func TestInterruptedMembershipChange(t *testing.T) {
+	t.Parallel()
+	r := newStableCluster(t, 1, nil).leader()
+	for cause, want := range map[error]error{
+		raft.ErrNotLeader: ErrNotLeader, raft.ErrLeadershipTransferInProgress: ErrNotLeader,
+		raft.ErrLeadershipLost: ErrOutcomeUnknown, raft.ErrRaftShutdown: ErrOutcomeUnknown,
+	} {
+		if err := r.changeMembership(func() error { return cause }); !errors.Is(err, want) {
+			t.Errorf("%v: got %v, want %v", cause, err, want)
+		}
 	}
 }

@@ -3,7 +3,11 @@
 package replica
 
 import (
+	"errors"
+	"net"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -83,7 +87,7 @@ func checkNoGap(t *testing.T, r *Replica) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if snapshot := r.fsm.Snapshots.Index(); first > snapshot+1 || snapshot < 20 {
+	if snapshot, _ := r.fsm.Snapshots.Checkpoint(); first > snapshot+1 || snapshot < 20 {
 		t.Fatalf("the log begins at %d, the snapshot ends at %d", first, snapshot)
 	}
 	for i := first; i <= last; i++ {
@@ -92,4 +96,89 @@ func checkNoGap(t *testing.T, r *Replica) {
 			t.Fatalf("entry %d of %d..%d: %v", i, first, last, err)
 		}
 	}
+}
+
+// leadershipChecks are the methods that must reach a majority of the voters.
+var leadershipChecks = map[string]func(*Replica) bool{
+	"ReadBarrier":       (*Replica).ReadBarrier,
+	"ConfirmLeadership": func(r *Replica) bool { _, ok := r.ConfirmLeadership(); return ok },
+}
+
+// Raft's VerifyLeader counts learners, although the voters can elect another leader without them.
+func TestLearnerDoesNotConfirmLeadership(t *testing.T) {
+	t.Parallel()
+	for name, confirms := range leadershipChecks {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newStableCluster(t, 3, nil)
+			leader := c.leader()
+			leader.membershipMu.Lock() // prevents a promotion
+			defer leader.membershipMu.Unlock()
+			if err := leader.raft.DemoteVoter("n3", 0, 0).Error(); err != nil {
+				t.Fatal(err)
+			}
+			if !confirms(leader) {
+				t.Fatal("not confirmed although all nodes are up")
+			}
+			c.stop("n2")
+			if confirms(leader) {
+				t.Error("confirmed by one of two voters and a learner")
+			}
+		})
+	}
+}
+
+// Raft's VerifyLeader counts responses to earlier requests, although their senders may have elected
+// another leader since.
+func TestEarlierResponseDoesNotConfirmLeadership(t *testing.T) {
+	t.Parallel()
+	for name, confirms := range leadershipChecks {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			port := &delayingListener{release: make(chan struct{})}
+			c := newStableCluster(t, 2, func(cfg *Config) {
+				if cfg.Node == "n2" {
+					port.Listener, cfg.Listener = cfg.Listener, port
+				}
+			})
+			leader := c.leader()
+			port.delaying.Store(true)
+			eventually(t, "a delayed response", port.delayed.Load)
+			port.broken.Store(true)
+			time.AfterFunc(50*time.Millisecond, func() { close(port.release) })
+			if confirms(leader) {
+				t.Error("confirmed by a response that was sent before the call")
+			}
+		})
+	}
+}
+
+// delayingListener delays or fails the writes to the connections that it accepts.
+type delayingListener struct {
+	net.Listener
+	delaying atomic.Bool // writes wait for release
+	delayed  atomic.Bool // a write has waited
+	broken   atomic.Bool // new writes fail
+	release  chan struct{}
+}
+
+func (l *delayingListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return delayingConn{conn, l}, err
+}
+
+type delayingConn struct {
+	net.Conn
+	listener *delayingListener
+}
+
+func (c delayingConn) Write(b []byte) (int, error) {
+	switch l := c.listener; {
+	case l.broken.Load():
+		return 0, errors.New("the network is down")
+	case l.delaying.Load():
+		l.delayed.Store(true)
+		<-l.release
+	}
+	return c.Conn.Write(b)
 }

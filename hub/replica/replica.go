@@ -157,7 +157,7 @@ func (r *Replica) openState(onAdvance func([]crdt.Pact)) (err error) {
 	if err != nil {
 		return err
 	}
-	return r.log.DropIfBefore(r.fsm.Snapshots.Index())
+	return r.log.DropIfSuperseded(r.fsm.Snapshots.Checkpoint())
 }
 
 func (r *Replica) startRaft() error {
@@ -169,39 +169,17 @@ func (r *Replica) startRaft() error {
 		HandleProtocol: cfg.HandleProtocol, IsRemoved: cfg.IsRemoved, IsMember: r.marks.isMember,
 		Handshaker: r.marks, AuditDigest: r.auditDigest, OnReplicated: r.marks.recordReplicated, Muted: r.diskStalled.Load,
 	})
-	// The cache serves recent entries to the FSM and to replication. 64 entries take at most 16
-	// MiB.
-	cache, err := raft.NewLogCache(64, logAfterSnapshot{r.log, r.fsm.Snapshots})
+	log, err := newCachedLog(r.log)
 	if err != nil {
 		return err
 	}
-	r.raft, err = raft.NewRaft(cfg.RaftConfig(), r.fsm, cache, r.log.Stable, r.fsm.Snapshots, r.transport)
-	r.marks.raft.Store(r.raft)
-	return err
-}
-
-// logAfterSnapshot is a log that also knows the term of the entry just before it, if a snapshot ends
-// there. Raft looks that entry up when a leader repeats the first entries after a snapshot, and
-// would otherwise reject them until the leader has a newer snapshot to send.
-type logAfterSnapshot struct {
-	*raftlog.Log
-	snapshots *fsm.SnapshotStore
-}
-
-// GetLog implements raft.LogStore. The placeholder is a command without data, which the transport
-// refuses to send. A leader then misses its predecessor, and sends a snapshot. Entry 1 has no
-// predecessor, so it gets no placeholder.
-func (l logAfterSnapshot) GetLog(index uint64, entry *raft.Log) error {
-	err := l.Log.GetLog(index, entry)
-	if !errors.Is(err, raft.ErrLogNotFound) || index == 1 {
+	f := &follower{Transport: r.transport, log: r.log, snapshots: r.fsm.Snapshots, toRaft: make(chan raft.RPC), stopped: r.stopped}
+	if r.raft, err = raft.NewRaft(cfg.RaftConfig(), r.fsm, log, r.log.Stable, r.fsm.Snapshots, f); err != nil {
 		return err
 	}
-	first, _ := l.FirstIndex() // 0 after an error
-	if newest := l.snapshots.Newest(); newest != nil && newest.Index == index && first == index+1 {
-		*entry = raft.Log{Index: index, Term: newest.Term}
-		return nil
-	}
-	return err
+	r.marks.raft.Store(r.raft)
+	r.loops.Go(f.run)
+	return nil
 }
 
 // every calls task, with a pause of interval before each call, until the replica closes or stops.

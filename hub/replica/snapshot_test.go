@@ -3,20 +3,15 @@
 package replica
 
 import (
-	"io"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/replica/disk"
-	"github.com/entente-sync/entente/hub/replica/fsm"
 )
 
-// writeReceivedSnapshot writes a snapshot of from into a stopped node's directory, as if the node had crashed after
-// receiving it and before installing it.
+// writeReceivedSnapshot calls storeSnapshot with a new snapshot of from.
 func writeReceivedSnapshot(t *testing.T, from *Replica, dir string) {
 	t.Helper()
 	if err := from.Checkpoint(); err != nil {
@@ -27,20 +22,7 @@ func writeReceivedSnapshot(t *testing.T, from *Replica, dir string) {
 		t.Fatal(err)
 	}
 	defer data.Close()
-	to, err := fsm.OpenSnapshotStore(filepath.Join(dir, disk.SnapshotsDir), nil, disk.Unmonitored())
-	if err != nil {
-		t.Fatal(err)
-	}
-	sink, err := to.Create(1, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.Copy(sink, data); err != nil {
-		t.Fatal(err)
-	}
-	if err := sink.Close(); err != nil {
-		t.Fatal(err)
-	}
+	storeSnapshot(t, dir, meta, data)
 }
 
 // A crash between receiving a snapshot and truncating the old log leaves a gap, after which the log
@@ -57,11 +39,8 @@ func TestCrashBeforeTheOldLogIsRemoved(t *testing.T) {
 	}
 	writeReceivedSnapshot(t, leader, c.dirs[down])
 	c.publish(111, 10)
-	c.stop(leader.cfg.Node) // the next leader has no record of the follower's old log
-	for _, name := range []string{leader.cfg.Node, down} {
-		if err := c.start(name); err != nil {
-			t.Fatal(err)
-		}
+	if err := c.start(down); err != nil {
+		t.Fatal(err)
 	}
 	c.waitConverged(120)
 	c.stop(down)
@@ -75,30 +54,24 @@ func TestCrashBeforeTheOldLogIsRemoved(t *testing.T) {
 	}
 }
 
-// If the answer to the first entries after a snapshot is lost, the leader sends them again. It names
-// the snapshot's last entry as their predecessor, which the follower's log does not have.
-func TestEntriesAfterSnapshotAreSentTwice(t *testing.T) {
-	c := newCluster(t, 3, nil)
+// A follower that stopped before it acknowledged a snapshot gets the same one again. The leader
+// cannot make a newer one without a majority.
+func TestFollowerRejoinsAfterRepeatedSnapshot(t *testing.T) {
+	c := newStableCluster(t, 3, func(cfg *Config) { cfg.Sizes.TrailingLog, cfg.CheckpointInterval = 1, time.Hour })
 	c.bootstrap()
-	leader, down := c.leaderAndFollower()
-	c.stop(down)
-	c.publish(1, 10)
-	writeReceivedSnapshot(t, leader, c.dirs[down])
-	c.publish(11, 10)
-	c.stop(leader.cfg.Node) // the next leader has no record of the follower's old log
-	if err := c.start(leader.cfg.Node); err != nil {
+	c.stop("n2")
+	c.publish(1, 4)
+	if _, err := c.leader().log.Seal(); err != nil { // raft-wal still reads the truncated entries of its newest file
 		t.Fatal(err)
 	}
-	c.configure = func(cfg *Config) {
-		var first sync.Once
-		cfg.OnSync = func(time.Duration) { first.Do(func() { time.Sleep(cfg.RPCTimeout + time.Second) }) }
-	}
-	if err := c.start(down); err != nil {
+	c.publish(5, 1)
+	writeReceivedSnapshot(t, c.leader(), c.dirs["n2"])
+	if err := c.start("n2"); err != nil {
 		t.Fatal(err)
 	}
-	c.waitConverged(20)
-	c.publish(21, 10)
-	c.waitConverged(30)
+	c.stop("n3")
+	c.publish(6, 5)
+	c.waitConverged(10)
 }
 
 // A received snapshot that is older than the checkpoint must not be installed at the next start,

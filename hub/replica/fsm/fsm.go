@@ -163,7 +163,8 @@ func (m *FSM) Snapshot() (raft.FSMSnapshot, error) {
 func (m *FSM) Restore(r io.ReadCloser) error {
 	defer r.Close()
 	if err := m.Snapshots.checkReceivedFits(); err != nil {
-		return err // the state is unchanged
+		// The state is unchanged, so the snapshot must not count as this node's. The leader sends it again.
+		return errors.Join(err, m.Snapshots.discardReceived())
 	}
 	if err := m.install(r); errors.Is(err, store.ErrBadSnapshot) {
 		// The peer sent a bad snapshot and the state is unchanged. Discard it so that the next

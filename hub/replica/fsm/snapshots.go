@@ -108,12 +108,15 @@ func (s *SnapshotStore) Newest() *raft.SnapshotMeta {
 	return nil
 }
 
-// Index returns the log index of the newest snapshot, or 0 if there is none.
-func (s *SnapshotStore) Index() uint64 {
-	if meta := s.Newest(); meta != nil {
-		return meta.Index
+// Checkpoint returns the last entry of the newest snapshot that the state contains, or zeros if there
+// is none. Unlike Newest, it ignores a received snapshot until that is installed.
+func (s *SnapshotStore) Checkpoint() (index, term uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.checkpoint == nil {
+		return 0, 0
 	}
-	return 0
+	return s.checkpoint.Index, s.checkpoint.Term
 }
 
 // List implements raft.SnapshotStore. Only the newest snapshot is kept.

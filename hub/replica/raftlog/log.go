@@ -291,15 +291,25 @@ func (l *Log) DeleteRange(first, last uint64) error {
 	return nil
 }
 
-// DropIfBefore empties the log if it ends before index, the end of a snapshot. Otherwise the next
-// append would leave a gap, which the WAL rejects.
-func (l *Log) DropIfBefore(index uint64) error {
+// DropIfSuperseded empties the log if it does not continue the snapshot that ends at the given entry,
+// as after a crash during the snapshot's installation. A log that ends before that entry would get a
+// gap, which the WAL rejects. A log that has another term there would not match any leader's.
+func (l *Log) DropIfSuperseded(index, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
 		return err
 	}
-	if last == 0 || last >= index {
+	if last == 0 || first > index {
 		return nil
+	}
+	if last >= index {
+		var entry raft.Log
+		if err := l.Read(index, &entry); err != nil {
+			return err
+		}
+		if entry.Term == term {
+			return nil
+		}
 	}
 	return l.DeleteRange(first, last)
 }

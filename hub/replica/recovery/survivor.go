@@ -83,7 +83,7 @@ func (s *Survivor) open(memTableBytes int64) (err error) {
 	if err != nil {
 		return fmt.Errorf("open the state in %s: %w", s.dir, err)
 	}
-	if err := s.log.DropIfBefore(s.fsm.Snapshots.Index()); err != nil {
+	if err := s.log.DropIfSuperseded(s.fsm.Snapshots.Checkpoint()); err != nil {
 		return err
 	}
 	s.State, s.checkpoint = s.fsm.State, s.fsm.State.Index()

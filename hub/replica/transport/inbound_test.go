@@ -159,11 +159,22 @@ func TestLargeTransfersArrive(t *testing.T) {
 	}
 }
 
-// The log can be truncated while a leader reads its entries. It then gets a placeholder for one.
-func TestPlaceholderIsNotSent(t *testing.T) {
+// A node that has moved on to a later term responds to a former leader, but does not follow it.
+func TestResponseFromLaterTermIsNoProgress(t *testing.T) {
 	tr, _ := newTLSTransport(t, time.Minute)
-	args := &raft.AppendEntriesRequest{Entries: []*raft.Log{{Index: 6, Type: raft.LogNoop}, {Index: 7, Term: 2}}}
-	if err := tr.AppendEntries("n2", "n2", args, &raft.AppendEntriesResponse{}); !errors.Is(err, raft.ErrLogNotFound) {
-		t.Fatal(err)
+	tr.cfg.AddressOf = func(string) (string, error) { return tr.cfg.Listener.Addr().String(), nil }
+	const term = 5
+	for _, responseTerm := range []uint64{term + 1, term} {
+		go func() {
+			rpc := <-tr.Consumer()
+			rpc.Respond(&raft.AppendEntriesResponse{Term: responseTerm}, nil)
+		}()
+		request := &raft.AppendEntriesRequest{RPCHeader: headerOf("n1"), Term: term}
+		if err := tr.AppendEntries("n1", "n1", request, &raft.AppendEntriesResponse{}); err != nil {
+			t.Fatal(err)
+		}
+		if _, known := tr.Follower("n1", term); known != (responseTerm == term) {
+			t.Errorf("after a response in term %d: follows = %t", responseTerm, known)
+		}
 	}
 }

@@ -142,11 +142,7 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if t.cfg.Muted != nil && t.cfg.Muted() {
 		return errMuted
 	}
-	for _, entry := range args.Entries {
-		if entry.Type == raft.LogCommand && len(entry.Data) == 0 { // the placeholder of an entry that was just truncated
-			return raft.ErrLogNotFound // the retry sends a snapshot
-		}
-	}
+	sent := time.Now()
 	if err := t.NetworkTransport.AppendEntries(id, target, args, resp); err != nil {
 		return err
 	}
@@ -157,7 +153,9 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 			match = args.Entries[n-1].Index
 		}
 	}
-	t.recordResponse(string(id), args.Term, match)
+	if resp.Term <= args.Term {
+		t.recordResponse(string(id), args.Term, match, sent)
+	}
 	if t.cfg.OnReplicated != nil {
 		t.cfg.OnReplicated(string(id), min(match, args.LeaderCommitIndex))
 	}
@@ -168,9 +166,10 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest,
 	resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
+	sent := time.Now()
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
 	if err == nil && resp.Success {
-		t.recordResponse(string(id), args.Term, args.LastLogIndex)
+		t.recordResponse(string(id), args.Term, args.LastLogIndex, sent)
 	}
 	return err
 }
@@ -179,6 +178,9 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 type Follower struct {
 	MatchIndex  uint64 // last entry known to match the leader's log
 	LastContact time.Time
+	// ConfirmedAt is when the newest request to which it has responded was sent. At that time the
+	// follower had not voted in a later term.
+	ConfirmedAt time.Time
 	term        uint64
 }
 
@@ -190,16 +192,22 @@ func (t *Transport) Follower(node string, term uint64) (Follower, bool) {
 	return f, ok && f.term == term
 }
 
-// recordResponse updates a follower's progress. Progress from another term is
-// discarded, because the follower's log may have been truncated since.
-func (t *Transport) recordResponse(node string, term, match uint64) {
+// recordResponse updates the progress of a follower that has accepted this node as the leader of term.
+// Progress from an earlier term is discarded, because the follower's log may have been truncated since.
+func (t *Transport) recordResponse(node string, term, match uint64, sent time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	f := t.followers[node]
-	if term != f.term {
+	if term < f.term {
+		return
+	}
+	if term > f.term {
 		f = Follower{term: term}
 	}
 	f.MatchIndex, f.LastContact = max(f.MatchIndex, match), time.Now()
+	if sent.After(f.ConfirmedAt) {
+		f.ConfirmedAt = sent
+	}
 	t.followers[node] = f
 }
 
