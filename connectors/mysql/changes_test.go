@@ -230,13 +230,7 @@ func TestTablesShareOneStream(t *testing.T) {
 				f.Errorf("row %s: expired: %t, %d items", c.key, expired, len(items))
 			}
 		}
-		f.Exec("INSERT INTO items (id) VALUES (5)") // the server notices a closed stream when it writes to it
-		const streams = "SELECT count(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' AND USER = DATABASE()"
-		for n, deadline := 0, time.Now().Add(time.Minute); n != 1; time.Sleep(10 * time.Millisecond) {
-			if f.Must(f.db.Admin.QueryRowContext(f.Context(), streams).Scan(&n)); time.Now().After(deadline) {
-				f.Fatalf("%d streams", n)
-			}
-		}
+		f.awaitStreams(1)
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqltest"
@@ -119,6 +120,17 @@ func (f *fixture) want(query, want string) {
 	f.Must(f.db.Admin.QueryRowContext(f.Context(), "SELECT coalesce(("+query+"), 'NULL')").Scan(&got))
 	if got != want {
 		f.Errorf("%s = %s, want %s", query, got, want)
+	}
+}
+
+// awaitStreams waits until the server has the given number of sessions that send the user its binary log.
+func (f *fixture) awaitStreams(want int) {
+	f.Helper()
+	const streams = "SELECT count(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' AND USER = DATABASE()"
+	for n, deadline := -1, time.Now().Add(time.Minute); n != want; time.Sleep(10 * time.Millisecond) {
+		if f.Must(f.db.Admin.QueryRowContext(f.Context(), streams).Scan(&n)); time.Now().After(deadline) {
+			f.Fatalf("%d streams, want %d", n, want)
+		}
 	}
 }
 

@@ -52,3 +52,23 @@ func TestCheckOpensTheBinaryLog(t *testing.T) {
 		f.WantError(f.Check(f.Context()), connectors.ClassUnavailable, "", "connect directly to the database server, or change the setting Mode to poll")
 	})
 }
+
+// After a failover, the id of a stream's session can belong to another session.
+func TestClosingAStreamKillsNoSession(t *testing.T) {
+	onEachServer(t, binlogMode, itemsSchema+"; INSERT INTO items (id) VALUES (1)", func(f *fixture) {
+		kills := func() (n int) {
+			f.Must(f.db.Admin.QueryRowContext(f.Context(), "SHOW GLOBAL STATUS LIKE 'Com_kill'").Scan(new(string), &n))
+			return n
+		}
+		before := kills()
+		f.Must(f.Check(f.Context())) // opens a stream of its own
+		f.AwaitRow("1")
+		f.Exec("INSERT INTO items (id) VALUES (2)")
+		f.AwaitRow("2")
+		f.reopen()
+		if n := kills() - before; n != 0 {
+			f.Errorf("sent KILL %d times", n)
+		}
+		f.awaitStreams(0) // although nothing is written
+	})
+}

@@ -139,7 +139,7 @@ func (b *binlog) hasDrop(ctx context.Context, l *sqltable.Layout, from, to posit
 	if err != nil {
 		return false, err
 	}
-	defer s.syncer.Close()
+	defer s.close()
 	for s.position.Before(to) {
 		e, err := s.next(ctx)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	mathrand "math/rand/v2"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -22,8 +23,10 @@ import (
 
 const (
 	// streamTimeout is how long a stream waits for an event or a heartbeat.
-	streamTimeout     = time.Minute
-	heartbeatInterval = 10 * time.Second
+	streamTimeout = time.Minute
+	// heartbeatInterval is also how long the session of a closed stream can outlive it, because the server
+	// notices a closed socket only when it writes. Each table that subscribes restarts the stream.
+	heartbeatInterval = time.Second
 )
 
 // position is a place in the binary log. It follows all events before Offset, where a stream can start. If Event is
@@ -62,9 +65,10 @@ type binlog struct {
 // stream reads the binary log as a replica does. See
 // https://dev.mysql.com/doc/dev/mysql-server/latest/page_protocol_replication.html.
 type stream struct {
-	syncer   *replication.BinlogSyncer
-	events   *replication.BinlogStreamer
-	position position
+	syncer     *replication.BinlogSyncer
+	events     *replication.BinlogStreamer
+	disconnect context.CancelFunc // closes the syncer's socket, and makes its later dials fail
+	position   position
 }
 
 // Read implements sqlkit.Log.
@@ -74,7 +78,7 @@ func (b *binlog) Read(ctx context.Context, out *feedStream) error {
 	if err != nil {
 		return err
 	}
-	defer s.syncer.Close()
+	defer s.close()
 	b.origins.Store(s.position.File, s.position.Origin)
 	out.Advance(s.position)
 	out.Connected(func() {}) // the server sends all events unasked
@@ -137,11 +141,15 @@ func (b *binlog) origin(file string) string {
 func (c *connection) openStream(ctx context.Context, tables []*decoder, from position) (*stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Env.Timeout)
 	defer cancel()
+	connected, disconnect := context.WithCancel(context.WithoutCancel(ctx))
 	config := replication.BinlogSyncerConfig{
 		// The server disconnects a replica when another one has the same id.
 		ServerID: 1<<31 + mathrand.Uint32N(1<<31), //nolint:gosec // not a secret
 		Flavor:   protocol.MySQLFlavor, Host: c.server.Host, Port: c.server.Port, User: c.Env.Auth.Username, Password: c.Env.Auth.Secret.Reveal(),
-		Localhost: "entente", TLSConfig: c.server.TLS, Dialer: c.guard.DialContext, Logger: slog.New(slog.DiscardHandler),
+		Localhost: "entente", TLSConfig: c.server.TLS, Logger: slog.New(slog.DiscardHandler),
+		Dialer: func(_ context.Context, network, address string) (net.Conn, error) {
+			return c.dialStream(connected, network, address)
+		},
 		HeartbeatPeriod: heartbeatInterval, ReadTimeout: streamTimeout, DisableRetrySync: true, EventCacheCount: 256,
 		TimestampStringLocation: time.UTC, DiscardGTIDSet: true,
 		RowsEventDecodeFunc: func(e *replication.RowsEvent, data []byte) error { return decodeRows(tables, e, data) },
@@ -149,11 +157,13 @@ func (c *connection) openStream(ctx context.Context, tables []*decoder, from pos
 	if isMariaDB(tables[0].tables[0].Definition) {
 		config.Flavor = protocol.MariaDBFlavor
 	}
-	s := &stream{syncer: replication.NewBinlogSyncer(config), position: position{File: from.File, Offset: from.Offset}}
-	stop := context.AfterFunc(ctx, s.syncer.Close)
+	s := &stream{syncer: replication.NewBinlogSyncer(config), disconnect: disconnect, position: position{File: from.File, Offset: from.Offset}}
+	stop := context.AfterFunc(ctx, disconnect) // the syncer's Close would wait for StartSync
 	var err error
 	s.events, err = s.syncer.StartSync(protocol.Position{Name: from.File, Pos: from.Offset})
-	stop()
+	if !stop() {
+		err = ctx.Err()
+	}
 	for err == nil && s.position.Origin == "" {
 		var e *replication.BinlogEvent
 		if e, err = s.next(ctx); err == nil {
@@ -161,7 +171,7 @@ func (c *connection) openStream(ctx context.Context, tables []*decoder, from pos
 		}
 	}
 	if err != nil {
-		s.syncer.Close()
+		s.close()
 		// The queries before this had the same password, so only a privilege can be missing.
 		if class := c.Classify(err).Class; class == connectors.ClassDenied || class == connectors.ClassUnauthenticated {
 			return nil, errNoReplicationGrant()
@@ -169,6 +179,36 @@ func (c *connection) openStream(ctx context.Context, tables []*decoder, from pos
 		return nil, err
 	}
 	return s, nil
+}
+
+// dialStream opens a socket that is closed when ctx ends. After that, it fails.
+func (c *connection) dialStream(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := c.guard.DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // without a reset, the server would notice the close one heartbeat later
+	}
+	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	return streamSocket{conn}, nil
+}
+
+// streamSocket is the socket of a stream.
+type streamSocket struct{ net.Conn }
+
+// SetReadDeadline leaves it to the next read to report a closed socket. After an error here, the syncer's
+// Close would change the connection's state while another goroutine reads from it.
+func (s streamSocket) SetReadDeadline(t time.Time) error {
+	_ = s.Conn.SetReadDeadline(t)
+	return nil
+}
+
+// close ends the stream. It disconnects first, because the syncer would otherwise dial again and send KILL with
+// the id of its session. After a failover or a restart of the server, that id can belong to another session.
+func (s *stream) close() {
+	s.disconnect()
+	s.syncer.Close()
 }
 
 // decodeRows decodes a rows event, but leaves out the rows that no table needs.
