@@ -135,9 +135,6 @@ type fieldFile struct {
 	Debounce yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stay unchanged before it is sent, from 1s to 1h; also delays sharing a new record"`
 	// For counters.
 	SafetyStock int `yaml:"safety_stock" doc:"units that this system does not offer: it shows the shared total minus this number; default 0"`
-	// Transform scripts are not supported. The key is decoded only so that a finding can explain
-	// that.
-	Transform yamlfile.Node `yaml:"transform" as:"-"`
 }
 
 // partFile is the rule for one part of a money value, an address or an item.

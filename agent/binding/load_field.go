@@ -121,10 +121,6 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 
 // field loads the rule for one field or collection, and adds it to the binding.
 func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
-	if present(in.Transform) {
-		in.Transform.FailKey("binding.invalid", "use map, or read and write",
-			"transform scripts are not supported")
-	}
 	if !checkTypedKeys(n, f.Type) || !checkLocals(n, in) {
 		return
 	}

@@ -79,11 +79,6 @@ type agentFile struct {
 	Console *configfile.ConsoleSection `yaml:"console" doc:"the web console; default: on loopback, once it has accounts or entente console starts it; see docs/manual/01-start.md"`
 }
 
-// RemovedKeys implements yamlfile.HasRemovedKeys.
-func (agentFile) RemovedKeys() map[string]string {
-	return map[string]string{"failover": "remove it, and let a service manager or Kubernetes restart the agent; a restart loses nothing"}
-}
-
 // AgentSchema returns the JSON Schema of an agent's file, including the options of
 // each connector.
 func AgentSchema(specs map[string]connectors.Spec) *yamlfile.Schema {

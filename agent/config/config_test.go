@@ -215,17 +215,6 @@ func TestLoadAgent(t *testing.T) {
 	conn.Close()
 }
 
-func TestFailoverInTheEnvironmentIsRefused(t *testing.T) {
-	unpackExample(t, "agent-good")
-	t.Setenv("ENTENTE_FAILOVER_ENABLED", "true")
-	got := load(t)
-	for _, want := range []string{"ENTENTE_FAILOVER_ENABLED", `the setting "failover" was removed`, "let a service manager or Kubernetes restart the agent"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("got %q, want an error with %q", got, want)
-		}
-	}
-}
-
 func TestMissingFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if _, err := config.LoadAgent("agent.yaml", runtime()); !errors.Is(err, configfile.ErrInvalid) || !errors.Is(err, os.ErrNotExist) {

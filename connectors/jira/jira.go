@@ -58,11 +58,6 @@ type Options struct {
 	SearchLag  time.Duration `yaml:"search_lag" doc:"longest time that a change may be missing from Jira's search; default 5m"`
 }
 
-// RemovedKeys implements yamlfile.HasRemovedKeys.
-func (Options) RemovedKeys() map[string]string {
-	return map[string]string{"draft_time": "remove it; a file now leaves with the comment that shows it, and all_files in the rule for attachments sends the others"}
-}
-
 func (o Options) textFormat() connectors.TextFormat {
 	if o.Deployment == DataCenter {
 		return connectors.FormatWiki

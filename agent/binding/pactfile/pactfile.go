@@ -44,11 +44,6 @@ type file struct {
 	Related map[string]recordType `yaml:"related" doc:"further record types, by name, such as the company of a contact"`
 }
 
-// RemovedKeys implements [yamlfile.HasRemovedKeys].
-func (file) RemovedKeys() map[string]string {
-	return map[string]string{"hub": "to change hubs, remove the sync and create it again on the other hub; it keeps its links"}
-}
-
 type recordType struct {
 	Key        []crdt.Field     `yaml:"key" doc:"natural key of this record type"`
 	PrimaryKey []crdt.Field     `yaml:"primary_key" doc:"instead of key: the primary key of this record type"`
@@ -108,17 +103,6 @@ type part struct {
 	Zone     string         `yaml:"zone" doc:"as for a field of the record"`
 	Column   *column        `yaml:"column" doc:"column from which the item's field was generated; needs the key table of the items"`
 }
-
-// hideFieldSuggestion is the advice for a pact that tries to hide a field from some members.
-const hideFieldSuggestion = "every member can read every field of a sync; to hide this field from a member, share it in a separate sync without that member"
-
-// RemovedKeys implements yamlfile.HasRemovedKeys.
-func (field) RemovedKeys() map[string]string {
-	return map[string]string{"readers": hideFieldSuggestion}
-}
-
-// RemovedKeys implements yamlfile.HasRemovedKeys.
-func (part) RemovedKeys() map[string]string { return map[string]string{"readers": hideFieldSuggestion} }
 
 // parts converts the fields of an item, and sorts them by name.
 func parts(in map[string]part) (out []pact.Field) {

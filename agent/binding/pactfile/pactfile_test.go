@@ -119,37 +119,6 @@ func TestEncryptionAndFormerMembers(t *testing.T) {
 	}
 }
 
-func TestReadersIsRefusedWithItsAlternative(t *testing.T) {
-	const src = `apiVersion: entente/v1
-kind: Pact
-metadata: {name: shop, version: 1}
-members: [acme, globex]
-record: order
-fields:
-  price: {type: text, readers: [acme]}
-  lines:
-    type: items
-    key: [sku]
-    fields:
-      sku: {type: text, required: true}
-      cost: {type: text, readers: [acme]}
-related:
-  contact:
-    fields:
-      notes: {type: text, readers: []}
-`
-	const refusal = `/readers: the setting "readers" was removed (every member can read every field of a sync; ` +
-		`to hide this field from a member, share it in a separate sync without that member)`
-	want := []string{
-		"pact.yaml:7:23: yaml.unknown_key: /fields/price" + refusal,
-		"pact.yaml:13:26: yaml.unknown_key: /fields/lines/fields/cost" + refusal,
-		"pact.yaml:17:27: yaml.unknown_key: /related/contact/fields/notes" + refusal,
-	}
-	if p, findings := pactfile.Load("pact.yaml", []byte(src)); p != nil || fmt.Sprint(findings) != fmt.Sprint(want) {
-		t.Errorf("got %v\nwant %v", findings, want)
-	}
-}
-
 func TestPrimaryKeysAndForeignKeysSurviveEncodingAndFormatting(t *testing.T) {
 	const src = `apiVersion: entente/v1
 kind: Pact

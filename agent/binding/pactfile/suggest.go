@@ -159,7 +159,7 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 		if f.Type.HasVisibility() {
 			suggestion = "use public or internal"
 		}
-		suggestion += "; " + hideFieldSuggestion
+		suggestion += "; every member can read every field of a sync; to hide this field from a member, share it in a separate sync without that member"
 	case "key", "fields":
 		suggestion = "write {type: items, key: [sku], fields: {sku: {type: text}}}"
 	case "pattern":

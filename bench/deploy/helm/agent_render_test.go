@@ -190,9 +190,6 @@ func TestAgentChartBadValues(t *testing.T) {
 	const tracker = "config.connections.tracker."
 	for set, want := range map[string][]string{
 		"replicas=2":                          {"replicas is more than 1", "let Kubernetes restart the agent"},
-		"failover.timeout=30s":                {"failover was removed", "let Kubernetes restart the agent"},
-		"antiAffinity=preferred":              {"antiAffinity was removed", "with affinity"},
-		"config.failover.enabled=true":        {"/config", "'failover' not allowed"},
 		"backups.existingClaim=backups":       {"backups is for an agent that is set up in the console"},
 		"replica=2":                           {"'replica' not allowed"},
 		"config.dir=/data":                    {"/config", "'dir' not allowed"},

@@ -215,6 +215,9 @@ func TestUnknownCommandGetsSuggestion(t *testing.T) {
 		"trace OPS-1": `did you mean "entente record trace"?`, "apply -f x": `did you mean "entente sync apply"?`,
 		"pause": `did you mean "entente sync pause"?`, "resume --all": `did you mean "entente sync resume"?`,
 		"agent backup": `did you mean "entente backup"?`, "sync restore": `did you mean "entente restore"?`,
+		"sync ls": `did you mean "entente sync list"?`, "connector ls --json": `did you mean "entente connector list"?`,
+		"sync status": `did you mean "entente sync show"?`, "sync rm tickets": `did you mean "entente sync remove"?`,
+		"agent status": `did you mean "entente status"`, "system": `did you mean "entente sync connect"?`,
 	} {
 		var errs bytes.Buffer
 		code := Run(t.Context(), strings.Fields(args), Streams{In: strings.NewReader(""), Out: io.Discard, Err: &errs})

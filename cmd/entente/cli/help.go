@@ -25,14 +25,6 @@ func addHelp(root *cobra.Command) {
 	root.SetHelpCommandGroupID(root.Groups()[0].ID)
 	usage := strings.ReplaceAll(root.UsageTemplate(), `(or .IsAvailableCommand (eq .Name "help"))`, ".IsAvailableCommand")
 	root.SetUsageTemplate(strings.TrimRight(usage, "\n") + "\n" + exitCodes)
-	help := root.HelpFunc()
-	root.SetHelpFunc(func(c *cobra.Command, args []string) {
-		if err := checkRemoved(c, c.Flags().Args()); err != nil {
-			c.PrintErrln(err)
-		} else {
-			help(c, args)
-		}
-	})
 	for line := range strings.Lines(exampleLines) {
 		c, _, err := root.Find(strings.Fields(line)[1:])
 		cobra.CheckErr(err) // a test checks every example

@@ -16,7 +16,6 @@ import (
 	"sync"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
@@ -69,15 +68,7 @@ See ` + render.RepositoryURL + "docs/index.md for the documentation.",
 	root.SetErr(streams.Err)
 	root.CompletionOptions.DisableDefaultCmd = true // replaced by newCompletion
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		if flag, ok := errors.AsType[*pflag.NotExistError](err); ok {
-			if err := checkRemoved(c, []string{"--" + flag.GetSpecifiedName()}); err != nil {
-				return err
-			}
-		}
 		args := c.Flags().Args() // an unknown subcommand makes its flags unknown too
-		if err := checkRemoved(c, args); err != nil {
-			return err
-		}
 		if c.HasAvailableSubCommands() && len(args) > 0 {
 			err = fmt.Errorf("unknown command %q for %q%s", args[0], c.CommandPath(), suggestCommand(c, args))
 		}
@@ -110,11 +101,21 @@ func addCommands(root *cobra.Command) {
 		agent, hub, newConfig(), pact, authoring.NewConnector(), agentcmd.NewAudit(), agentcmd.NewMCP(), newDebug(), newCompletion(), newVersion())
 }
 
-// suggestCommand returns a hint for an unknown subcommand of c: a command of that name
-// elsewhere, or one with a similar name.
+// guesses maps words that users try as a command to the subcommand that they mean. An entry applies wherever that
+// subcommand exists, so "ls" serves both "sync ls" and "connector ls".
+var guesses = map[string]string{
+	"ls": "list", "rm": "remove", "delete": "remove", "leave": "remove", "status": "show",
+	"conflicts": "inbox", "partner": "sync invite", "system": "sync connect",
+}
+
+// suggestCommand returns a hint for an unknown subcommand of c: the command that a common guess means, a command of
+// that name elsewhere, or one with a similar name.
 func suggestCommand(c *cobra.Command, args []string) string {
 	if !c.HasAvailableSubCommands() || len(args) == 0 {
 		return ""
+	}
+	if meant, rest, err := c.Find(strings.Fields(guesses[args[0]])); err == nil && meant != c && len(rest) == 0 {
+		return "; did you mean " + strconv.Quote(meant.CommandPath()) + "?"
 	}
 	var verbs, nested []string
 	for _, sub := range c.Commands() {
@@ -153,9 +154,6 @@ func describeArgsError(c *cobra.Command, args []string, err error) error {
 func markUsageErrors(c *cobra.Command) {
 	if check := c.Args; check != nil {
 		c.Args = func(c *cobra.Command, args []string) error {
-			if err := checkRemoved(c, args); err != nil {
-				return err
-			}
 			err := render.CheckOutputFlag(c)
 			if err == nil {
 				err = describeArgsError(c, args, check(c, args))

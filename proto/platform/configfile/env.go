@@ -52,7 +52,6 @@ func (f *File) ApplyEnv(at string, t reflect.Type) {
 	if f.envPaths == nil {
 		f.envPaths = map[string]string{}
 	}
-	f.applyRemovedEnv(at, t)
 	WalkLeaves(f.Doc, t, at, func(path string, t reflect.Type) {
 		name := EnvName(path)
 		other, taken := f.envPaths[name]
@@ -66,25 +65,6 @@ func (f *File) ApplyEnv(at string, t reflect.Type) {
 			f.Fail(path, "set the key in the file, or rename one of the entries", "the variable also stands for %s", other)
 		}
 	})
-}
-
-// applyRemovedEnv adds each removed key of t to the document if a variable sets that key or one below it.
-// Decoding then refuses the variable as it would refuse the key in the file.
-func (f *File) applyRemovedEnv(at string, t reflect.Type) {
-	s, ok := reflect.New(t).Interface().(yamlfile.HasRemovedKeys)
-	if !ok {
-		return
-	}
-	for _, key := range slices.Sorted(maps.Keys(s.RemovedKeys())) {
-		path := yamlfile.Join(at, key)
-		for _, pair := range slices.Sorted(slices.Values(os.Environ())) {
-			name, _, _ := strings.Cut(pair, "=")
-			if strings.HasPrefix(name+"_", EnvName(path)+"_") && getenv(name) != "" {
-				f.Doc.Override(path, "environment "+name, reflect.TypeFor[string](), getenv(name))
-				break
-			}
-		}
-	}
 }
 
 // EnvWarnings returns a message for each ENTENTE_* variable that sets nothing in the file and is not one

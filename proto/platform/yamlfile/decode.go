@@ -108,20 +108,9 @@ func (n Node) Want(shape Shape) bool {
 // keyWithoutSpace matches "key:value", which YAML reads as one string.
 var keyWithoutSpace = regexp.MustCompile(`^[a-z_]+:\S`)
 
-// HasRemovedKeys is implemented by a struct that once had more keys. Decode still refuses such a key, but names its
-// alternative instead of guessing at a typo. Removed keys appear in no schema and no reference.
-type HasRemovedKeys interface {
-	// RemovedKeys maps each removed key to what the user should do instead.
-	RemovedKeys() map[string]string
-}
-
 func (n Node) decodeStruct(v reflect.Value, skip []string) {
 	if !n.Want(Mapping) {
 		return
-	}
-	var removed map[string]string
-	if s, ok := reflect.New(v.Type()).Interface().(HasRemovedKeys); ok {
-		removed = s.RemovedKeys()
 	}
 	keys := Keys(v.Type())
 	byName, names := map[string]Key{}, slices.Clone(skip)
@@ -137,8 +126,6 @@ func (n Node) decodeStruct(v reflect.Value, skip []string) {
 			e.Value.decodeValue(list.Index(0), nil)
 		case known:
 			e.Value.decodeValue(v.FieldByIndex(key.Index), nil)
-		case removed[e.Key] != "":
-			e.Value.FailKey("yaml.unknown_key", removed[e.Key], "the setting %q was removed", e.Key)
 		case !slices.Contains(skip, e.Key):
 			e.Value.UnknownKey(e.Key, names)
 		}

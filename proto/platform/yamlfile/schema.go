@@ -148,7 +148,7 @@ type Shapes map[string]*Schema
 // file.
 //
 // Each struct field needs a `doc:"..."` tag with its description, and may select one of s with
-// `as:"name"`. A field with `as:"-"` is omitted. A string may list its values as `enum:"a,b"`.
+// `as:"name"`. A string may list its values as `enum:"a,b"`.
 func (s Shapes) Describe(kind, doc string, root any) *Schema {
 	out := s.Struct(root)
 	out.Draft, out.Title, out.Description = schemaDialect, kind, doc
@@ -166,9 +166,6 @@ func (s Shapes) Struct(v any) *Schema { return s.structure(reflect.TypeOf(v)) }
 func (s Shapes) structure(t reflect.Type) *Schema {
 	out := Object()
 	for _, f := range Keys(t) {
-		if f.Tag.Get("as") == "-" {
-			continue
-		}
 		if f.Tag.Get("doc") == "" {
 			panic(fmt.Sprintf("yamlfile: %s.%s has no doc", t, f.Name)) // a bug in the caller
 		}

@@ -25,8 +25,6 @@ type system struct {
 	URL string `yaml:"url"`
 }
 
-func (system) RemovedKeys() map[string]string { return map[string]string{"host": "write url instead"} }
-
 const header = "apiVersion: entente/v1\nkind: Agent\n"
 
 func TestLoad(t *testing.T) {
@@ -68,7 +66,6 @@ func TestFindings(t *testing.T) {
 		{"# only a comment\n", `a.yaml:1:1: yaml.missing_key: the file is empty`},
 		{"name: [", `a.yaml:1:7: yaml.syntax: [ is never closed (close it with ])`},
 		{"a: b: c", `a.yaml:1:4: yaml.syntax: a colon in an unquoted value starts another key (quote the value)`},
-		{header + "name: x\nnested: {host: h}", `a.yaml:4:10: yaml.unknown_key: /nested/host: the setting "host" was removed (write url instead)`},
 		{"- a", `a.yaml:1:1: yaml.value: the file must be a mapping of keys to values`},
 		{"name: x", `a.yaml:1:1: yaml.missing_key: apiVersion is missing (add apiVersion: entente/v1)`},
 		{"apiVersion: entente/v2\nkind: Agent\nname: x", `a.yaml:1:13: yaml.value: /apiVersion: apiVersion is "entente/v2", but this version supports entente/v1 (the file is for a newer version of Entente; run that version)`},

@@ -115,7 +115,7 @@ func TestSchemasRejectWhatLintRejects(t *testing.T) {
 		"attachments-max", "brake-misspelled", "brake-zero", "colon-without-space", "comments-format", "connector-misspelled",
 		"delete-key", "delete-word", "direction-misspelled", "except-text", "fields-list", "format-misspelled", "initial-sync-word",
 		"key-misspelled", "out-of-scope-delete", "pact-enum-of-numbers", "pact-required-word", "pact-type-missing",
-		"pact-version-missing", "pact-version-text", "scope-number", "system-missing", "transform", "value-missing",
+		"pact-version-missing", "pact-version-text", "scope-number", "system-missing", "value-missing",
 		"version-of-the-future",
 	} {
 		at := slices.IndexFunc(sources, func(s source) bool { return filepath.Base(s.file) == name+".yaml" })

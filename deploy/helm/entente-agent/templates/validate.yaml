@@ -46,13 +46,7 @@
   {{- end -}}
 {{- end -}}
 {{- if gt (int $v.replicas) 1 -}}
-  {{- fail "replicas is more than 1, but an agent has no standby; remove it, and let Kubernetes restart the agent; a restart loses nothing" -}}
-{{- end -}}
-{{- if $v.failover -}}
-  {{- fail "failover was removed; remove it, and let Kubernetes restart the agent; a restart loses nothing" -}}
-{{- end -}}
-{{- if $v.antiAffinity -}}
-  {{- fail "antiAffinity was removed, because an agent has only one pod; remove it, and place the pod with affinity" -}}
+  {{- fail "replicas is more than 1, but an agent runs as one pod; remove it, and let Kubernetes restart the agent; a restart loses nothing" -}}
 {{- end -}}
 {{- range $name, $connection := $v.config.connections -}}
   {{- if and $connection.webhook (not $connection.webhook.relay) (not $v.webhooks.enabled) -}}

@@ -1,8 +1,0 @@
-apiVersion: entente/v1
-kind: Binding
-metadata: {name: acme}
-pact: tickets@4
-system: {name: tracker, connector: redmine, scope: {project: ops}}
-fields:
-  number: id
-  title: {field: subject, transform: title.star}
