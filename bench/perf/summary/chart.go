@@ -10,16 +10,6 @@ import (
 	"github.com/entente-sync/entente/bench/perf/report"
 )
 
-// Names of figures in the results of bench/perf/peers.
-const (
-	hub          = "Entente, batches of 256"
-	etcdPut      = "etcd, put, 256 clients"
-	etcdBatches  = "etcd, transactions of 128 puts"
-	natsPut      = "NATS JetStream, KV, 1 op per message"
-	natsBatches  = "NATS JetStream, KV, atomic batches of 256"
-	latencyOfAny = "p99 at 1 k ops/s: "
-)
-
 // chart is a picture of bar charts, two in each row.
 type chart struct {
 	file   string
@@ -48,12 +38,6 @@ var charts = []chart{
 		databasePanel("Updated rows per second", "updates"),
 		databasePanel("One edit, in ms (less is better)", "one edit"),
 		databasePanel("Rows of 100 that keep two concurrent edits", "rows that keep two concurrent edits"),
-	}},
-	{"hub.svg", []panel{
-		{"Fields per second, in batches", []bar{{"Entente", hub}, {"etcd", etcdBatches}, {"NATS KV", natsBatches}}},
-		{"p99 latency at 1,000 writes/s, in ms (less is better)", []bar{
-			{"Entente", latencyOfAny + hub}, {"etcd", latencyOfAny + etcdPut}, {"NATS KV", latencyOfAny + natsPut},
-		}},
 	}},
 }
 

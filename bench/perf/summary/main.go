@@ -53,7 +53,7 @@ func summarize(dir string) (texts map[string]string, pictures map[string][]byte,
 	if err != nil {
 		return nil, nil, err
 	}
-	compared, err := readResults(dir, "replication-peers.json", "peers.json")
+	compared, err := readResults(dir, "replication-peers.json")
 	if err != nil {
 		return nil, nil, err
 	}
