@@ -76,7 +76,7 @@ docs-serve:
 # The builder is compiled like the release, so that both use the same cached packages.
 RELEASE = CGO_ENABLED=0 go run -trimpath ./deploy/release -version '$(VERSION)'
 
-release: ## build archives, packages, image, SBOMs and checksums into dist/; VERSION=v1.2.3 PLATFORMS=linux/amd64
+release: ## build archives, packages, image, SBOMs and checksums into dist/; PLATFORMS=linux/amd64
 	$(RELEASE) -platforms '$(PLATFORMS)'
 
 image: ## build the image entente:VERSION for this machine; ENGINE=docker|podman|buildah IMAGE=name:tag

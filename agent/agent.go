@@ -28,6 +28,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/driver/transfer"
 	"github.com/entente-sync/entente/agent/driver/webhook"
@@ -158,7 +159,7 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	if previous != nil {
 		a.inherit(previous)
 	}
-	a.metrics.Attach(a.status.Status, a.systems.MetricsScope(pacts))
+	a.metrics.Attach(a.metricsStatus, a.systems.MetricsScope(pacts))
 	return a, nil
 }
 
@@ -218,6 +219,19 @@ func (a *Agent) Hint(connection string, hints []connectors.Hint) error {
 // Admin returns the agent's admin API, for use in this process. Only its methods that
 // read may be called before Run has started the agent.
 func (a *Agent) Admin() *admin.API { return a.api }
+
+// metricsStatus reads the state that a scrape reports.
+func (a *Agent) metricsStatus() (*metrics.Status, error) {
+	agent, err := a.status.Status()
+	if err != nil {
+		return nil, err
+	}
+	status := &metrics.Status{Agent: agent}
+	return status, a.store.View(func(tx store.Tx) (err error) {
+		status.Holds, err = waits.CountAlertingBySystem(tx)
+		return err
+	})
+}
 
 // Handler serves /metrics, /healthz and /readyz. gatherer must gather Config.Metrics.
 func (a *Agent) Handler(gatherer prometheus.Gatherer) http.Handler {

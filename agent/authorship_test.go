@@ -155,7 +155,7 @@ func TestHostileOpsInTheFeed(t *testing.T) {
 	s.waitForTitle("genuine")
 	s.deliver(a, s.op(globex, "globex", title, value.Text("still syncing")))
 	s.waitForTitle("still syncing")
-	a.wantMetrics(fmt.Sprintf(`entente_agent_events_total{kind="dropped",system=""} %d`, len(hostile)))
+	a.wantMetrics(fmt.Sprintf(`entente_agent_events_total{kind="dropped",pact="tickets",system=""} %d`, len(hostile)))
 
 	alerting := func() (n int) {
 		s.view(a, func(tx store.Tx) (err error) { n, err = waits.CountAlerting(tx, "desk"); return err })

@@ -41,7 +41,7 @@ func TestMetricsPassLintAndDoNotGrowWithRecords(t *testing.T) {
 	a.waitUntilIdle(50)
 	eventually(t, "50 counted events", func() bool { // they are counted after the commit
 		_, body := a.get("/metrics")
-		return strings.Contains(body, fmt.Sprintf(`entente_agent_events_total{kind=%q,system="desk"} 50`, effect.NoticeShared))
+		return strings.Contains(body, fmt.Sprintf(`entente_agent_events_total{kind=%q,pact="tickets",system="desk"} 50`, effect.NoticeShared))
 	})
 	a.wantMetrics(`entente_agent_linked_records{pact="tickets",system="desk"} 50`, `entente_agent_brake_engaged{kind="create_out",pact="tickets",system="desk"} 0`)
 	families, err = registry.Gather()
@@ -60,9 +60,12 @@ func TestMetricsPassLintAndDoNotGrowWithRecords(t *testing.T) {
 	}
 }
 
+// countSeries leaves out times, which appear with their first event.
 func countSeries(families []*dto.MetricFamily) (n int) {
 	for _, f := range families {
-		n += len(f.GetMetric())
+		if !strings.HasSuffix(f.GetName(), "_timestamp_seconds") {
+			n += len(f.GetMetric())
+		}
 	}
 	return n
 }
@@ -141,7 +144,10 @@ func TestLagMetricsFollowAChangeFromThePartner(t *testing.T) {
 	a, b := start(t, c), start(t, partner)
 	a.waitUntilIdle(0)
 	b.waitUntilIdle(0)
-	a.wantMetrics("entente_agent_"+lagCount+" 0", "entente_agent_last_write_timestamp_seconds"+ofDesk+" 0", `entente_agent_conflicts_total{pact="tickets"} 0`)
+	a.wantMetrics("entente_agent_"+lagCount+" 0", "entente_agent_holds"+ofDesk+" 0", `entente_agent_conflicts_total{pact="tickets"} 0`)
+	if at := a.metric("last_write_timestamp_seconds" + ofDesk); !math.IsNaN(at) {
+		t.Errorf("the last write was at %v, but there was none", at)
+	}
 
 	theirs.Create("ana", titled("printer"), time.Time{})
 	a.awaitMetric(lagCount, 1)
@@ -204,7 +210,7 @@ func TestASystemThatFailsEveryWriteIsReported(t *testing.T) {
 	b.waitUntilIdle(0)
 
 	theirs.Create("ana", titled("printer"), time.Time{})
-	a.awaitMetricAbove(`events_total{kind="in_doubt",system="desk"}`, 0)
+	a.awaitMetricAbove(`events_total{kind="in_doubt",pact="tickets",system="desk"}`, 0)
 	a.awaitProblem("info", "system.ambiguous")
 	theirs.Create("ana", titled("scanner"), time.Time{})
 	theirs.Create("ana", titled("monitor"), time.Time{})

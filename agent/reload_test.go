@@ -306,7 +306,7 @@ func TestReloadsLoseAndDuplicateNothingWhileEditsFlow(t *testing.T) {
 		})
 	})
 	metrics := s.metrics()
-	if line := fmt.Sprintf(`entente_agent_events_total{kind="shared",system="desk"} %d`, len(want)); !strings.Contains(metrics, line) {
+	if line := fmt.Sprintf(`entente_agent_events_total{kind="shared",pact="tickets",system="desk"} %d`, len(want)); !strings.Contains(metrics, line) {
 		t.Errorf("the metrics lack %s:\n%s", line, metrics)
 	}
 	if strings.Contains(metrics, `kind="`+string(effect.NoticeInDoubt)) {

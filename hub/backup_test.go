@@ -61,7 +61,8 @@ func TestScheduledBackups(t *testing.T) {
 	}
 	next := c.Leader()
 	hubtest.Eventually(t, "the new leader to find the backup", func() bool {
-		return gauge(t, next.Hub(), "entente_hub_backup_last_success_timestamp_seconds") == float64(wall.Now().Unix())
+		const name = "entente_hub_backup_last_success_timestamp_seconds"
+		return strings.Contains(scrape(next.Hub()), name) && gauge(t, next.Hub(), name) == float64(wall.Now().Unix())
 	})
 	if again := awaitBackups(1); again[0] != first[0] {
 		t.Errorf("backups changed from %[2]q to %[1]q after the election", again, first)
@@ -97,8 +98,8 @@ func TestFailingBackupDestination(t *testing.T) {
 		t.Fatal(err)
 	}
 	hubtest.Eventually(t, "health", func() bool { return h.Healthz() == nil && h.Readyz() == nil })
-	if got := gauge(t, h, "entente_hub_backup_last_success_timestamp_seconds"); got != 0 {
-		t.Errorf("last success %v", got)
+	if text := scrape(h); strings.Contains(text, "entente_hub_backup_last_") {
+		t.Errorf("the metrics describe a backup, but there is none:\n%s", text)
 	}
 }
 

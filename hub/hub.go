@@ -150,7 +150,7 @@ func (h *Hub) open(id command.HubID) (err error) {
 	}
 	h.sources = health.Sources{
 		Replica: h.replica, Fanout: h.fanout, Agents: h.server, Presence: &h.presence, Backups: h.backups,
-		Dir: cfg.Dir, SoftwareVersion: cfg.SoftwareVersion, Ready: func() bool { return h.checkReady() == nil }, Problems: h.Problems,
+		Dir: cfg.Dir, Ready: func() bool { return h.checkReady() == nil }, Problems: h.Problems,
 		Certificate: cfg.certificate, Roots: cfg.TLS.RootCAs, Issuer: h.cluster.IssuerCertificate,
 	}
 	return h.metrics.Register(cfg.Metrics, h.sources)

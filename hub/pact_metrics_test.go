@@ -34,12 +34,11 @@ func TestPactMetrics(t *testing.T) {
 	hubtest.Eventually(t, "subscriber that waits at the head", func() bool {
 		text = scrape(h)
 		return strings.Contains(text, `entente_hub_feed_lag_seconds{pact="pact-007",site="acme"} 0`+"\n") &&
-			!strings.Contains(text, `entente_hub_feed_last_progress_timestamp_seconds{pact="pact-007",site="acme"} 0`)
+			strings.Contains(text, `entente_hub_feed_last_progress_timestamp_seconds{pact="pact-007",site="acme"} `)
 	})
 	for _, want := range []string{
 		`entente_hub_pact_head_offset{pact="pact-007"} 0`, `entente_hub_pact_registers{pact="other"} 7`,
 		`entente_hub_feed_lag_offsets{pact="pact-007",site="acme"} 0`,
-		`entente_hub_feed_last_progress_timestamp_seconds{pact="pact-007",site="globex"} 0`,
 	} {
 		if !strings.Contains(text, want+"\n") {
 			t.Errorf("no %s", want)
@@ -47,7 +46,7 @@ func TestPactMetrics(t *testing.T) {
 	}
 	for name, want := range map[string]int{
 		"hub_pact_head_offset": 101, "hub_pact_registers": 101, "hub_feed_lag_offsets": 1, "hub_feed_lag_seconds": 1,
-		"hub_feed_last_progress_timestamp_seconds": 100*len(pacts[0].Members) + 1,
+		"hub_feed_last_progress_timestamp_seconds": 1, // the other members were never sent anything
 	} {
 		if n := strings.Count(text, "\nentente_"+name+"{"); n != want {
 			t.Errorf("%d series of %s for 151 pacts, want %d", n, name, want)

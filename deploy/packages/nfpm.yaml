@@ -62,6 +62,14 @@ contents:
     dst: /usr/share/doc/entente/THIRD_PARTY_NOTICES
     expand: true
     file_info: {mode: 0644}
+  - src: ${STAGE}/prometheus/*
+    dst: /usr/share/entente/prometheus/
+    expand: true
+    file_info: {mode: 0644}
+  - src: ${STAGE}/grafana/*
+    dst: /usr/share/entente/grafana/
+    expand: true
+    file_info: {mode: 0644}
   - src: deploy/systemd/*.service
     dst: /usr/lib/systemd/system/
     file_info: {mode: 0644}
@@ -69,5 +77,14 @@ contents:
     dst: /usr/lib/sysusers.d/entente.conf
     file_info: {mode: 0644}
   - dst: /usr/share/doc/entente
+    type: dir
+    file_info: {mode: 0755}
+  - dst: /usr/share/entente
+    type: dir
+    file_info: {mode: 0755}
+  - dst: /usr/share/entente/grafana
+    type: dir
+    file_info: {mode: 0755}
+  - dst: /usr/share/entente/prometheus
     type: dir
     file_info: {mode: 0755}

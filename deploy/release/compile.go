@@ -33,8 +33,8 @@ func (b *builder) compile(p platform) (program, error) {
 		name += ".exe"
 	}
 	path := filepath.Join(b.work, p.os+"_"+p.arch, name)
-	ldflags := fmt.Sprintf("-s -w -X %[1]s.version=v%[2]s -X %[1]s.commit=%[3]s -X %[1]s.modified=%[4]t",
-		module+"/cmd/entente/cli/cmdutil", b.version, b.commit, b.modified)
+	ldflags := fmt.Sprintf("-s -w -X %[1]s.version=%[2]s -X %[1]s.commit=%[3]s -X %[1]s.modified=%[4]t",
+		module+"/proto/build", b.version, b.commit, b.modified)
 	// VCS stamping is off, because its result depends on the tags that a clone has fetched.
 	if _, err := output(p.goEnv(), "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", ldflags, "-o", path, "./cmd/entente"); err != nil {
 		return program{}, err

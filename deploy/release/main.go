@@ -23,7 +23,7 @@ const (
 )
 
 func main() {
-	version := flag.String("version", "", "version, such as v1.2.3 (default: the commit's tag, or v0.0.0-dev.TIME)")
+	version := flag.String("version", "", "version of a trial build, such as v1.2.3 (default: the version in the source)")
 	platforms := flag.String("platforms", "", "platforms, separated by spaces or commas (default: "+allPlatforms+")")
 	image := flag.Bool("image", false, "only build the image for this machine, with a container engine")
 	engine := flag.String("engine", "", "command of the container engine (default: docker, podman or buildah)")
@@ -87,6 +87,10 @@ func (b *builder) release(list string) error {
 	if err != nil {
 		return err
 	}
+	monitoring, err := monitoringFiles()
+	if err != nil {
+		return err
+	}
 	if err := os.RemoveAll(dist); err != nil {
 		return err
 	}
@@ -99,7 +103,7 @@ func (b *builder) release(list string) error {
 		if err != nil {
 			return err
 		}
-		files := slices.Concat([]file{prog.binary}, prog.licenses, manuals)
+		files := slices.Concat([]file{prog.binary}, prog.licenses, manuals, monitoring)
 		if err := b.writeArchive(p, files); err != nil {
 			return err
 		}

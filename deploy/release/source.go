@@ -1,13 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/proto/build"
 )
 
 // source identifies what is released.
@@ -39,22 +43,29 @@ func readSource(version string) (source, error) {
 	if err != nil {
 		return source{}, err
 	}
-	s := source{commit: commit, modified: changes != "", time: time.Unix(seconds, 0).UTC()}
-	if version == "" {
-		tags, err := output(nil, "git", "-c", "versionsort.suffix=-", "tag", "--points-at", "HEAD", "--sort=-version:refname", "--list", "v[0-9]*")
-		if err != nil {
-			return source{}, err
-		}
-		version, _, _ = strings.Cut(tags, "\n")
+	tags, err := output(nil, "git", "tag", "--points-at", "HEAD", "--list", "v[0-9]*")
+	if err != nil {
+		return source{}, err
 	}
-	if version == "" {
-		version = "0.0.0-dev." + s.time.Format("20060102150405")
+	version, err = chooseVersion(build.Version, version, strings.Fields(tags))
+	if err != nil {
+		return source{}, err
 	}
+	return source{version: version, commit: commit, modified: changes != "", time: time.Unix(seconds, 0).UTC()}, nil
+}
+
+// chooseVersion returns the version to build, without the leading v: asked, or else the version in the source. tags
+// are the version tags of the commit. If there are any, one must name the version in the source, because a program
+// from "go install" of that tag knows no other.
+func chooseVersion(inSource, asked string, tags []string) (string, error) {
+	if len(tags) > 0 && !slices.Contains(tags, "v"+inSource) {
+		return "", fmt.Errorf("the commit has the tag %s, but proto/build/build.go has the version %s; see docs/develop/release.md", tags[0], inSource)
+	}
+	version := cmp.Or(asked, inSource)
 	if !versionPattern.MatchString(version) {
-		return source{}, fmt.Errorf("VERSION: %q is not a version such as v1.2.3 or v1.2.3-rc.1", version)
+		return "", fmt.Errorf("VERSION: %q is not a version such as v1.2.3 or v1.2.3-rc.1", version)
 	}
-	s.version = strings.TrimPrefix(version, "v")
-	return s, nil
+	return strings.TrimPrefix(version, "v"), nil
 }
 
 // output runs a program with additional environment variables, and returns its trimmed standard

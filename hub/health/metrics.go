@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/service"
+	"github.com/entente-sync/entente/proto/build"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 	"github.com/entente-sync/entente/proto/wire"
@@ -26,10 +28,9 @@ type Sources struct {
 	Backups  *backup.Runner
 	Presence *service.Presence
 
-	Dir             string
-	SoftwareVersion string
-	Ready           func() bool
-	Problems        func() []*adminv1.Problem
+	Dir      string
+	Ready    func() bool
+	Problems func() []*adminv1.Problem
 	// Certificate returns the node's current certificate, which chains to Roots.
 	Certificate func() *tls.Certificate
 	Roots       *x509.CertPool
@@ -87,7 +88,7 @@ func NewMetrics(now func() time.Time) *Metrics {
 // Register adds the metrics that read src and registers m. Call it once.
 func (m *Metrics) Register(r prometheus.Registerer, src Sources) error {
 	m.src = src
-	m.collectors = append(m.collectors, problem.NewCollector("hub", src.Problems))
+	m.collectors = append(m.collectors, build.NewCollector("hub"), problem.NewCollector("hub", src.Problems))
 	if err := r.Register(m); err != nil {
 		return fmt.Errorf("register hub metrics: %w", err)
 	}
@@ -100,7 +101,7 @@ func (m *Metrics) Describe(out chan<- *prometheus.Desc) {
 		c.Describe(out)
 	}
 	for _, d := range []*prometheus.Desc{
-		buildInfoDesc, portRefusalsDesc,
+		portRefusalsDesc,
 		headDesc, registersDesc, lagOffsetsDesc, lagTimeDesc, progressDesc, storedDesc, storedLimitDesc, fullDesc,
 		connectedDesc, expiryDesc, agentExpiryDesc,
 	} {
@@ -205,10 +206,18 @@ func gauge(desc *prometheus.Desc, value float64, labels ...string) prometheus.Me
 	return prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, labels...)
 }
 
-// timestamp returns t in Unix seconds, or 0 for the zero time.
+// timestamp returns t in Unix seconds, or NaN for the zero time. A 0 would make the event seem decades old.
 func timestamp(t time.Time) float64 {
 	if t.IsZero() {
-		return 0
+		return math.NaN()
 	}
 	return float64(t.UnixMilli()) / 1e3
+}
+
+// omitZero returns v, or NaN if v is 0. It is for values in which 0 means "never" or "none".
+func omitZero(v float64) float64 {
+	if v == 0 {
+		return math.NaN()
+	}
+	return v
 }

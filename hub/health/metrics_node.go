@@ -10,12 +10,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/disk"
 )
 
-var (
-	buildInfoDesc    = newDesc("build_info", "Always 1. The labels give the role and version of the process.", "role", "version")
-	portRefusalsDesc = newDesc("hub_node_port_refusals_total", "Node port connections closed because an authenticated node was removed, or sent a forged, oversized or incomplete message.", "code")
-)
+var portRefusalsDesc = newDesc("hub_node_port_refusals_total", "Node port connections closed because an authenticated node was removed, or sent a forged, oversized or incomplete message.", "code")
 
 // sample is the current value of a metric without labels. It is a counter if its name
 // ends in "_total", and is omitted if its value is NaN.
@@ -33,13 +31,16 @@ func (m *Metrics) samples(s replica.Status) []sample {
 	}
 	voters, tolerance := m.quorum()
 	backups := m.src.Backups.Status()
+	free := float64(s.Disk.FreeBytes)
+	if s.Disk == (disk.Usage{}) {
+		free = math.NaN()
+	}
 	return []sample{
 		{"hub_ready", flag(m.src.Ready()), "1 if this node is ready to serve agents."},
 		{"hub_pacts", float64(len(digests)), "Active pacts."},
 		{"hub_registers", float64(registers), "Registers in the merged state, over all pacts."},
 		{"hub_feed_subscribers", float64(m.src.Fanout.Subscribers()), "Open feed subscriptions."},
 		{"hub_queue_bytes", float64(s.QueueBytes), "Size of the commands waiting to be appended to the log."},
-		{"hub_last_progress_timestamp_seconds", float64(m.lastCommit.Load()) / 1e3, "Time of this node's last commit as the leader, or 0."},
 
 		{"hub_raft_is_leader", flag(s.Leading), "1 if this node is the leader and accepts ops."},
 		{"hub_raft_term", float64(s.Term), "Current election term."},
@@ -48,30 +49,30 @@ func (m *Metrics) samples(s replica.Status) []sample {
 		{"hub_raft_log_bytes", float64(s.LogBytes), "Size of the commands in the log."},
 		{"hub_raft_stalled_seconds", s.Stalled.Seconds(), "How long the leader has had pending entries without committing any."},
 		{"hub_raft_last_contact_seconds", m.sinceLeaderContact(), "Time since the last message from the leader; 0 on the leader."},
+		{"hub_raft_last_commit_timestamp_seconds", omitZero(float64(m.lastCommit.Load()) / 1e3), "Time of this node's last commit as the leader. Absent before the first."},
 		{"hub_raft_voters", voters, "Voting nodes, as seen by this node."},
 		{"hub_raft_failure_tolerance", tolerance, "How many more nodes can fail before the hub rejects writes. Reported only by the leader."},
 
 		{"hub_missed_audits", float64(s.MissedAudits), "Consecutive audits that could not compare this node's state with a majority."},
 		{"hub_digest_mismatches_total", float64(s.Mismatches), "Audits that found different states on two nodes."},
-		{"hub_scrub_last_success_timestamp_seconds", timestamp(s.ScrubLast), "Time of the last disk scrub that found no damage, or 0."},
+		{"hub_scrub_last_success_timestamp_seconds", timestamp(s.ScrubLast), "Time of the last disk scrub that found no damage. Absent before the first."},
 		{"hub_scrub_rows_total", float64(s.ScrubRows), "Rows and log entries read by disk scrubs."},
 		{"hub_scrub_errors_total", float64(s.ScrubDamage), "Disk scrubs that found damage, which stops the node."},
 
 		{"hub_checkpoint_index", float64(s.Checkpoint), "Index of the last log entry in the state on disk."},
-		{"hub_store_bytes", float64(dirSize(m.src.Dir)), "Size of the files in the data directory."},
-		{"hub_disk_free_bytes", float64(s.Disk.FreeBytes), "Free space on the data volume, or 0 if it is not monitored."},
+		{"hub_data_directory_bytes", float64(dirSize(m.src.Dir)), "Size of the files in the data directory."},
+		{"hub_disk_free_bytes", free, "Free space on the data volume. Absent if it is not monitored."},
 		{"hub_disk_space_level", float64(s.Disk.Level), "0: enough free space. 1: low, ops are rejected. 2: full, nothing is stored."},
 
-		{"hub_backup_interval_seconds", backups.Interval.Seconds(), "Interval of scheduled backups, or 0 without a schedule."},
-		{"hub_backup_last_success_timestamp_seconds", timestamp(backups.Newest.Verified), "Verification time of the newest scheduled backup that this node has seen, or 0."},
-		{"hub_backup_last_bytes", float64(backups.Newest.Bytes), "Size of the newest scheduled backup that this node has seen."},
+		{"hub_backup_interval_seconds", omitZero(backups.Interval.Seconds()), "Interval of scheduled backups. Absent without a schedule."},
+		{"hub_backup_last_success_timestamp_seconds", timestamp(backups.Newest.Verified), "Verification time of the newest scheduled backup that this node has seen. Absent without one."},
+		{"hub_backup_last_bytes", omitZero(float64(backups.Newest.Bytes)), "Size of the newest scheduled backup that this node has seen. Absent without one."},
 		{"hub_backup_failures_total", float64(backups.Failures), "Scheduled backups that this node failed to write or verify."},
 	}
 }
 
 func (m *Metrics) collectNode(out chan<- prometheus.Metric) {
 	status := m.src.Replica.Status()
-	out <- gauge(buildInfoDesc, 1, "hub", m.src.SoftwareVersion)
 	for code, n := range status.PortRefusals {
 		out <- prometheus.MustNewConstMetric(portRefusalsDesc, prometheus.CounterValue, float64(n), code)
 	}

@@ -17,7 +17,7 @@ var (
 	lagOffsetsDesc = newDesc("hub_feed_lag_offsets", "Offsets not yet sent to the site's slowest subscriber on this node. Absent without a subscriber.", "pact", "site")
 	lagTimeDesc    = newDesc("hub_feed_lag_seconds", "How long the site's slowest subscriber on this node has been behind. Absent without a subscriber.", "pact", "site")
 	progressDesc   = newDesc("hub_feed_last_progress_timestamp_seconds",
-		"Time when this node last sent the site ops or a feed heartbeat, or 0. Use the maximum over all nodes.", "pact", "site")
+		"Time when this node last sent the site ops or a feed heartbeat. Absent before the first. Use the maximum over all nodes.", "pact", "site")
 	storedDesc      = newDesc("hub_stored_bytes", "Bytes that the site stores in the pact, including conflict records and history.", "pact", "site")
 	storedLimitDesc = newDesc("hub_stored_limit_bytes", "The pact's limit for the bytes that the site stores.", "pact", "site")
 	fullDesc        = newDesc("hub_storage_full", "1 while the site's ops are refused because of a storage limit.", "pact", "site")
@@ -71,7 +71,9 @@ func (m *Metrics) measurePacts() map[pactSeries]float64 {
 			if i >= maxPacts {
 				site = otherLabel
 			}
-			raise(pactSeries{progressDesc, name, site}, float64(progress[member])/1000)
+			if millis := progress[member]; millis > 0 {
+				raise(pactSeries{progressDesc, name, site}, float64(millis)/1000)
+			}
 			if lag, subscribed := lags[member]; subscribed {
 				if lag.Sent >= d.Head {
 					lag = service.Lag{Sent: d.Head}

@@ -36,6 +36,22 @@ func CountAlertingByCause(tx store.Tx) (map[string]int, error) {
 	return countAlertingBy[int](tx, 2)
 }
 
+// CountAlertingBySystem counts the alerting holds by system, and then by code. It omits the codes without such holds.
+func CountAlertingBySystem(tx store.Tx) (map[string]map[string]int, error) {
+	counts := map[string]map[string]int{}
+	return counts, table.AlertCounts.Range().Scan(tx, func(key table.Key, count *agentv1.AlertCount) error {
+		if count.Holds == 0 {
+			return nil
+		}
+		system, code := key.Text(0), key.Text(1)
+		if counts[system] == nil {
+			counts[system] = map[string]int{}
+		}
+		counts[system][code] += int(count.Holds)
+		return nil
+	})
+}
+
 // countAlertingBy sums the rows of AlertCounts by one part of their key. The parts are the system (0), the code (1) and the
 // cause (2).
 func countAlertingBy[N int | uint32](tx store.Tx, part int) (map[string]N, error) {

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -25,7 +26,7 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 	return d
 }
 
-// sample is the current value of a gauge.
+// sample is the current value of a gauge. The series is absent while the value is NaN.
 type sample struct {
 	name  string
 	value float64
@@ -52,8 +53,11 @@ func (g gauges[T]) collect(out sink, status *T, labels ...string) {
 // sink receives the metrics of a scrape.
 type sink chan<- prometheus.Metric
 
+// gauge leaves out a value that is NaN.
 func (s sink) gauge(d *prometheus.Desc, value float64, labels ...string) {
-	s <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+	if !math.IsNaN(value) {
+		s <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+	}
 }
 
 func (s sink) counter(d *prometheus.Desc, value uint64, labels ...string) {
@@ -71,30 +75,30 @@ var (
 
 	hubDesc           = desc("joined_hub_connected", "1 while the agent has a session with this hub. The first hub is named default.", "hub")
 	stepsDesc         = desc("steps_total", "Events that the sync engine has committed.")
-	holdsByCodeDesc   = desc("holds_by_code", "Holds that need an operator, for each error code that has any.", "code")
+	holdsDesc         = desc("holds", "Holds that need an operator. pact is empty if the system is not running, and so is system for holds of no system.", "pact", "system")
+	holdsByCodeDesc   = desc("holds_by_code", "The same holds, for each error code that has any.", "pact", "system", "code")
 	partnerPausedDesc = desc("partner_paused", "1 while the partner has announced a pause.", "pact", "partner")
 	memberLimitDesc   = desc("member_limit_bytes", "This agent's storage limit for another site.", "pact", "site")
 	brakeDesc         = desc("brake_engaged", "1 while a brake is engaged or has waiting changes.", "pact", "system", "kind")
-	backfillDesc      = desc("backfill_records", "Records of the newest backfill, resync or rebind, by state: listed, and of these done or waiting.", "pact", "system", "state")
+	backfillDesc      = desc("backfill_records", "Records of the newest backfill, resync or rebind, by state: done or waiting.", "pact", "system", "state")
 	authFailedDesc    = desc("connection_auth_failed", "1 while a connection is paused because its credentials are rejected.", "connection")
 	keptLogDesc       = desc("connection_kept_wal_bytes", "WAL that PostgreSQL keeps for the connection's replication slot, as last measured.", "connection")
 	keptLogLimitDesc  = desc("connection_kept_wal_limit_bytes", "Size of the kept WAL at which the slot is dropped: the lower of max_wal_mb and max_slot_wal_keep_size.", "connection")
 	deliveriesDesc    = desc("webhook_deliveries_total",
 		"Webhook deliveries by result: accepted, signature, oversized, incomplete, malformed, rate_limited or unavailable.", "connection", "result")
-	registeredDesc = desc("webhook_registered", "1 if the last attempt to register a system's webhook succeeded. Only with register: true.", "system")
+	registeredDesc = desc("webhook_registered", "1 if the last attempt to register a system's webhook succeeded. Only with register: true.", "pact", "system")
 )
 
 func agentSamples(s *adminv1.AgentStatus) []sample {
 	return []sample{
 		{"ready", flag(s.Ready), "1 while /readyz passes."},
-		{"holds", float64(s.Holds), "Holds that need an operator."},
 		{
 			"hub_connected", slices.Min(lists.Map(admin.Hubs(s), hubConnected)),
 			"1 while the agent has a session with the hub, or with each if it has several.",
 		},
 		{
 			"hub_last_contact_timestamp_seconds", slices.Min(lists.Map(admin.Hubs(s), hubLastContact)),
-			"Time of the last message from the hub, or 0. With several hubs, the earliest of these times.",
+			"Time of the last message from the hub. With several hubs, the earliest of these times. Absent until each has sent one.",
 		},
 	}
 }
@@ -104,10 +108,10 @@ func pactSamples(p *adminv1.PactStatus) []sample {
 		{"conflicts_open", float64(p.Conflicts), "Open conflicts."},
 		{"feed_alarms", float64(len(p.Alarms)), "Findings that the hub withholds changes or shows members different histories."},
 		{
-			"head_matched_timestamp_seconds", oldestMatch(p),
-			"Time of the last matching attestation of the partner for which that is longest ago, or 0. It does not advance in an idle pact.",
+			"attestation_matched_timestamp_seconds", oldestMatch(p),
+			"Time of the last matching attestation of the partner for which that is longest ago. Absent until each has matched. It does not advance in an idle pact.",
 		},
-		{"inbox_bytes", inboxBytes(p), "Size of the current versions that the agent has received from the hub, including its own."},
+		{"local_feed_bytes", localFeedBytes(p), "Size of the current versions that the agent has received from the hub, including its own."},
 		{"outbox_ops", float64(p.Outbox), "Local ops that the feed does not include yet."},
 		{
 			"outbox_oldest_age_seconds", p.Lag.AsDuration().Seconds(),
@@ -142,7 +146,7 @@ func partnerSamples(p *adminv1.PartnerStatus) []sample {
 		},
 		{
 			"partner_last_seen_timestamp_seconds", unix(p.LastSeen),
-			"Time of the partner's last report to the hub, or 0 if none is known. Absent while this agent cannot ask the hub.",
+			"Time of the partner's last report to the hub. Absent if none is known, and while this agent cannot ask the hub.",
 		},
 	}
 }
@@ -162,16 +166,16 @@ func systemSamples(s *adminv1.SystemStatus) []sample {
 			"pending_oldest_age_seconds", s.PendingAge.AsDuration().Seconds(),
 			"How long the oldest change has waited to be applied, or 0. Held changes, bulk loads and paused systems do not count.",
 		},
-		{"linked_records", float64(s.Linked), "Shared records that are linked to a local record."},
+		{"linked_records", float64(s.Linked), "Shared records that are linked to a local record, including the detached ones."},
 		{"detached_records", float64(s.Detached), "Linked records that no longer sync."},
 		{"reads_waiting", float64(s.PendingReads), "Records that wait to be read or created."},
 		{"writes_waiting", float64(s.PendingWrites), "Writes that are not confirmed yet."},
 		{"writes_in_doubt", float64(s.InDoubt), "Writes whose outcome is unknown."},
 		{
 			"last_poll_timestamp_seconds", unix(s.LastPoll),
-			"Time at which a poll of the system last completed, or 0. For a write-only system, it does not show that the system is up.",
+			"Time at which a poll of the system last completed. Absent before the first. For a write-only system, it does not show that the system is up.",
 		},
-		{"last_write_timestamp_seconds", unix(s.LastWrite), "Time of the last confirmed write to the system, or 0."},
+		{"last_write_timestamp_seconds", unix(s.LastWrite), "Time of the last confirmed write to the system. Absent before the first since the start."},
 		{"backfill_running", flag(s.Job.GetRunning()), "1 while a backfill, resync or rebind runs and is not paused."},
 	}
 }
@@ -179,15 +183,18 @@ func systemSamples(s *adminv1.SystemStatus) []sample {
 func hubConnected(h *adminv1.UplinkStatus) float64   { return flag(h.GetConnected()) }
 func hubLastContact(h *adminv1.UplinkStatus) float64 { return unix(h.GetLastContact()) }
 
-func collectStatus(out sink, s *adminv1.AgentStatus) {
+func collectStatus(out sink, status *Status) {
+	s := status.Agent
+	pactOf := map[string]string{}
+	for _, system := range s.Systems {
+		pactOf[system.System] = system.Pact
+	}
 	out.counter(stepsDesc, s.Steps)
 	agentGauges.collect(out, s)
 	for _, h := range admin.Hubs(s) {
 		out.gauge(hubDesc, hubConnected(h), cmp.Or(h.GetName(), admin.FirstHub))
 	}
-	for code, n := range s.HoldsByCode {
-		out.gauge(holdsByCodeDesc, float64(n), code)
-	}
+	collectHolds(out, status.Holds, pactOf)
 	for _, p := range s.Pacts {
 		collectPact(out, p, s.Site)
 	}
@@ -195,7 +202,19 @@ func collectStatus(out sink, s *adminv1.AgentStatus) {
 		collectSystem(out, system)
 	}
 	for _, c := range s.Connections {
-		collectConnection(out, c)
+		collectConnection(out, c, pactOf)
+	}
+}
+
+// collectHolds reports every running system, and every other system that has holds. pactOf has the running systems.
+func collectHolds(out sink, holds map[string]map[string]int, pactOf map[string]string) {
+	for _, system := range lists.SortedSet(append(lists.SortedKeys(pactOf), lists.SortedKeys(holds)...)) {
+		total := 0
+		for code, n := range holds[system] {
+			out.gauge(holdsByCodeDesc, float64(n), pactOf[system], system, code)
+			total += n
+		}
+		out.gauge(holdsDesc, float64(total), pactOf[system], system)
 	}
 }
 
@@ -216,15 +235,14 @@ func collectPact(out sink, p *adminv1.PactStatus, ownSite string) {
 
 func collectSystem(out sink, s *adminv1.SystemStatus) {
 	systemGauges.collect(out, s, s.Pact, s.System)
-	for state, n := range map[string]uint64{"listed": s.Job.GetListed(), "done": s.Job.GetDone(), "waiting": s.Job.GetWaiting()} {
-		out.gauge(backfillDesc, float64(n), s.Pact, s.System, state)
-	}
+	out.gauge(backfillDesc, float64(s.Job.GetDone()), s.Pact, s.System, "done")
+	out.gauge(backfillDesc, float64(s.Job.GetWaiting()), s.Pact, s.System, "waiting")
 	for _, kind := range model.BrakeKinds() {
 		out.gauge(brakeDesc, flag(slices.Contains(s.ActiveBrakes, string(kind))), s.Pact, s.System, string(kind))
 	}
 }
 
-func collectConnection(out sink, c *adminv1.ConnectionStatus) {
+func collectConnection(out sink, c *adminv1.ConnectionStatus, pactOf map[string]string) {
 	out.gauge(authFailedDesc, flag(c.AuthFailure != nil), c.Connection)
 	if c.KeptLog != nil {
 		out.gauge(keptLogDesc, float64(c.KeptLog.Bytes), c.Connection)
@@ -238,28 +256,36 @@ func collectConnection(out sink, c *adminv1.ConnectionStatus) {
 		out.counter(deliveriesDesc, n, c.Connection, cause)
 	}
 	for _, r := range c.Webhooks.Registrations {
-		out.gauge(registeredDesc, flag(r.State == adminv1.WebhookRegistration_STATE_REGISTERED), r.System)
+		out.gauge(registeredDesc, flag(r.State == adminv1.WebhookRegistration_STATE_REGISTERED), pactOf[r.System], r.System)
 	}
 }
 
+// oldestMatch is NaN unless there are partners, and an attestation of each has matched.
 func oldestMatch(p *adminv1.PactStatus) float64 {
-	var oldest int64
+	oldest := math.NaN()
 	for i, partner := range p.PartnerAttestations {
-		if at := partner.Matched.GetSeconds(); i == 0 || at < oldest {
-			oldest = at
+		if i == 0 {
+			oldest = unix(partner.Matched)
 		}
+		oldest = min(oldest, unix(partner.Matched))
 	}
-	return float64(oldest)
+	return oldest
 }
 
-func inboxBytes(p *adminv1.PactStatus) (sum float64) {
+func localFeedBytes(p *adminv1.PactStatus) (sum float64) {
 	for _, m := range p.Storage {
 		sum += float64(m.Bytes)
 	}
 	return sum
 }
 
-func unix(t *timestamppb.Timestamp) float64 { return float64(t.GetSeconds()) }
+// unix returns t in Unix seconds, or NaN if t is unset. A 0 would make the event seem decades old.
+func unix(t *timestamppb.Timestamp) float64 {
+	if t.GetSeconds() <= 0 {
+		return math.NaN()
+	}
+	return float64(t.GetSeconds())
+}
 
 func flag(set bool) float64 {
 	if set {

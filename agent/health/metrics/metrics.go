@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/build"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -21,9 +22,8 @@ const statusTimeout = 3 * time.Second
 
 // Process is the state of an agent's process that does not depend on its store.
 type Process struct {
-	Site     crdt.Site
-	Agent    crdt.AgentName
-	Software string
+	Site  crdt.Site
+	Agent crdt.AgentName
 	// CertificateExpiry and RootExpiry are zero if they are unknown.
 	CertificateExpiry, RootExpiry time.Time
 	Pacts                         PactCounts
@@ -39,7 +39,6 @@ type PactCounts struct {
 }
 
 var (
-	buildDesc  = prometheus.NewDesc("entente_build_info", "Always 1. The labels give the role and version of the process.", []string{"role", "version"}, nil)
 	infoDesc   = desc("info", "Always 1. The labels name the agent.", "site", "agent")
 	expiryDesc = desc("certificate_expiry_timestamp_seconds", "Expiry time of the agent's certificate (agent) or of the hub's root CA (root).", "certificate")
 	pactsDesc  = desc("pacts", "Pacts by state: active, pending or ended.", "state")
@@ -47,6 +46,13 @@ var (
 
 	proposalsDesc = desc("proposals_pending", "Proposed versions of pacts that need this site's answer.")
 )
+
+// Status is the state of an agent that is read from its store.
+type Status struct {
+	Agent *adminv1.AgentStatus
+	// Holds counts the holds that need an operator, by system and then by code.
+	Holds map[string]map[string]int
+}
 
 // Scope names what an agent runs, and thereby the series of its counters.
 type Scope struct {
@@ -59,6 +65,7 @@ type Scope struct {
 type Metrics struct {
 	process  func() Process
 	problems *problem.Collector
+	build    prometheus.Collector
 	timeout  time.Duration
 
 	events, sent, received, conflicts *prometheus.CounterVec
@@ -66,9 +73,9 @@ type Metrics struct {
 
 	mu      sync.Mutex
 	scope   Scope
-	status  func() (*adminv1.AgentStatus, error) // nil while no agent is attached
-	reading *read                                // the call of status in progress, or nil
-	last    *adminv1.AgentStatus                 // nil if there is none
+	status  func() (*Status, error) // nil while no agent is attached
+	reading *read                   // the call of status in progress, or nil
+	last    *Status                 // nil if there is none
 }
 
 // read is one call for the status, which concurrent scrapes share.
@@ -84,8 +91,8 @@ func NewMetrics(process func() Process, problems func() []*adminv1.Problem) *Met
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + name, Help: help}, labels)
 	}
 	return &Metrics{
-		process: process, problems: problem.NewCollector("agent", problems), timeout: statusTimeout,
-		events:    counter("events_total", "Sync events by kind, such as edited, shared, created, confirmed, held and braked.", "system", "kind"),
+		process: process, problems: problem.NewCollector("agent", problems), build: build.NewCollector("agent"), timeout: statusTimeout,
+		events:    counter("events_total", "Sync events by kind, such as edited, shared, created, confirmed, held and braked.", "pact", "system", "kind"),
 		sent:      counter("ops_sent_total", "Ops of this agent that the hub has acknowledged.", "pact"),
 		received:  counter("ops_received_total", "Ops of other agents that this agent has read from the feed.", "pact"),
 		conflicts: counter("conflicts_total", "Conflicts that this agent has learned of, whichever site lost.", "pact"),
@@ -99,7 +106,7 @@ func NewMetrics(process func() Process, problems func() []*adminv1.Problem) *Met
 
 // Attach makes scrapes read an agent's status. It creates the counters of scope, and deletes those of
 // other pacts and systems. No other agent may be attached.
-func (m *Metrics) Attach(status func() (*adminv1.AgentStatus, error), scope Scope) {
+func (m *Metrics) Attach(status func() (*Status, error), scope Scope) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for system, pact := range m.scope.Systems {
@@ -113,15 +120,17 @@ func (m *Metrics) Attach(status func() (*adminv1.AgentStatus, error), scope Scop
 		for _, kind := range []effect.NoticeKind{
 			effect.NoticeEdit, effect.NoticeShared, effect.NoticeCreated, effect.NoticeUpdated, effect.NoticeEntryWritten, effect.NoticeHoldOpened, effect.NoticeBraked,
 		} {
-			m.events.WithLabelValues(system, string(kind))
+			m.events.WithLabelValues(string(pact), system, string(kind))
+		}
+	}
+	for _, pact := range m.scope.Pacts {
+		if !slices.Contains(scope.Pacts, pact) {
+			for _, counter := range []*prometheus.CounterVec{m.events, m.sent, m.received, m.conflicts} {
+				counter.DeletePartialMatch(prometheus.Labels{"pact": string(pact)})
+			}
 		}
 	}
 	for _, counter := range []*prometheus.CounterVec{m.sent, m.received, m.conflicts} {
-		for _, pact := range m.scope.Pacts {
-			if !slices.Contains(scope.Pacts, pact) {
-				counter.DeleteLabelValues(string(pact))
-			}
-		}
 		for _, pact := range scope.Pacts {
 			counter.WithLabelValues(string(pact))
 		}
@@ -155,7 +164,10 @@ func (m *Metrics) Count(n effect.Notice) {
 	case effect.NoticeConflict:
 		m.conflicts.WithLabelValues(string(n.Pact)).Inc()
 	default:
-		m.events.WithLabelValues(n.System, string(n.Kind)).Inc()
+		m.mu.Lock()
+		pact := cmp.Or(m.scope.Systems[n.System], n.Pact) // not every notice of a system names its pact
+		m.mu.Unlock()
+		m.events.WithLabelValues(string(pact), n.System, string(n.Kind)).Inc()
 	}
 }
 
@@ -194,11 +206,11 @@ func (m *Metrics) counters() []prometheus.Collector {
 
 // Describe implements prometheus.Collector.
 func (m *Metrics) Describe(out chan<- *prometheus.Desc) {
+	m.build.Describe(out)
 	m.problems.Describe(out)
 	for _, c := range m.counters() {
 		c.Describe(out)
 	}
-	out <- buildDesc
 	for _, d := range descs {
 		out <- d
 	}
@@ -206,6 +218,7 @@ func (m *Metrics) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector. It returns within three seconds, even if the agent is stuck.
 func (m *Metrics) Collect(out chan<- prometheus.Metric) {
+	m.build.Collect(out)
 	collectProcess(out, m.process())
 	s, stale := m.snapshot()
 	sink(out).gauge(staleDesc, flag(stale))
@@ -219,7 +232,6 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 }
 
 func collectProcess(out sink, p Process) {
-	out.gauge(buildDesc, 1, "agent", p.Software)
 	out.gauge(infoDesc, 1, string(p.Site), string(p.Agent))
 	out.gauge(proposalsDesc, float64(p.Pacts.Proposals))
 	for certificate, expiry := range map[string]time.Time{"agent": p.CertificateExpiry, "root": p.RootExpiry} {
@@ -233,7 +245,7 @@ func collectProcess(out sink, p Process) {
 }
 
 // snapshot returns the current status or, if that cannot be read in time, the last one or nil.
-func (m *Metrics) snapshot() (s *adminv1.AgentStatus, stale bool) {
+func (m *Metrics) snapshot() (s *Status, stale bool) {
 	m.mu.Lock()
 	if m.status == nil {
 		defer m.mu.Unlock()
@@ -256,18 +268,20 @@ func (m *Metrics) snapshot() (s *adminv1.AgentStatus, stale bool) {
 	return m.last, stale
 }
 
-func (m *Metrics) readStatus(r *read, get func() (*adminv1.AgentStatus, error)) {
+func (m *Metrics) readStatus(r *read, get func() (*Status, error)) {
 	defer close(r.done)
 	status, err := get()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.reading, r.ok = nil, err == nil; r.ok {
-		inheritTimes(status, m.last)
+		if m.last != nil {
+			inheritTimes(status.Agent, m.last.Agent)
+		}
 		m.last = status
 	}
 }
 
-// inheritTimes takes the times that a reload has reset from the previous status, which may be nil.
+// inheritTimes takes the times that a reload has reset from the previous status.
 func inheritTimes(status, previous *adminv1.AgentStatus) {
 	for _, h := range admin.Hubs(status) {
 		if old := admin.HubNamed(previous, h.GetName()); h != nil && old.GetName() == h.Name {

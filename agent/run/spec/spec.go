@@ -201,7 +201,7 @@ func (c *Config) SetDefaults() {
 
 // Process returns the part of the metrics that follows from the configuration.
 func (c *Config) Process() metrics.Process {
-	p := metrics.Process{Site: c.Site, Agent: c.Name, Software: c.Software, Pacts: metrics.PactCounts{Active: len(c.Pacts)}}
+	p := metrics.Process{Site: c.Site, Agent: c.Name, Pacts: metrics.PactCounts{Active: len(c.Pacts)}}
 	p.CertificateExpiry, p.RootExpiry, _ = c.FirstExpiry()
 	return p
 }

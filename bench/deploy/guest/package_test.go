@@ -96,7 +96,7 @@ func (m *machine) install(r deploytest.Release) {
 	deb := r.File("linux_amd64.deb")
 	m.Upload(deb, "dist/"+filepath.Base(deb))
 	command := pageCommands(m.t, "install.md", "On Debian", "On Fedora")[0]
-	m.Sh(strings.Replace(command, "0.3.0", r.Version, 1))
+	m.Sh(strings.Replace(command, "*", r.Version, 1))
 }
 
 // wantVersion checks the programs that the three services are running.
@@ -104,7 +104,7 @@ func (m *machine) wantVersion(r deploytest.Release) {
 	m.t.Helper()
 	for _, unit := range []string{"entente-hub", "entente-agent", "--user entente"} {
 		out := m.Sh("sudo /proc/$(systemctl show --value --property=MainPID " + unit + ")/exe --version")
-		if !strings.HasPrefix(out, "entente v"+r.Version+" ") {
+		if !strings.Contains(out, r.Version+" (") {
 			m.t.Fatalf("%s runs %s, want %s", unit, out, r.Version)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 func TestMain(m *testing.M) { deploytest.RunWithReleases(m) }
 
 func buildOf(t *testing.T, r deploytest.Release) build {
-	return build{binary: r.Binary(t), chart: filepath.Join(r.Source, "deploy", "helm", hubChart), version: "v" + r.Version}
+	return build{binary: r.Binary(t), chart: filepath.Join(r.Source, "deploy", "helm", hubChart), version: r.Version}
 }
 
 // upgradeAll follows docs/operate/upgrade.md. Tickets must sync with each mix of versions on the way.
@@ -52,7 +52,7 @@ func (h *localHub) replace(pod string, b build) {
 	if got := h.awaitVoters()[pod]; got != member {
 		h.t.Fatalf("%s came back as %s", member, got)
 	}
-	caughtUp := regexp.MustCompile(`(?m)^` + member + ` +\w+ +yes +0 +entente/` + regexp.QuoteMeta(b.version) + ` `)
+	caughtUp := regexp.MustCompile(`(?m)^` + member + ` +\w+ +yes +0 +entente/v?` + regexp.QuoteMeta(b.version) + ` `)
 	rig.Eventually(h.t, pod+" to report "+b.version, func() error {
 		if out := h.exec(pod, "hub", "members"); !caughtUp.MatchString(out) {
 			return fmt.Errorf("the members are:\n%s", out)
@@ -70,7 +70,7 @@ func upgradeAgent(t *testing.T, agent *rig.Server, b build) {
 	agent.Start()
 	agent.Await("/readyz")
 	metrics, err := rig.Get("http://" + agent.Metrics + "/metrics")
-	if err != nil || !strings.Contains(metrics, `entente_build_info{role="agent",version="entente/`+b.version+`"}`) {
+	if err != nil || !regexp.MustCompile(`(?m)^entente_build_info\{.*role="agent".*`+regexp.QuoteMeta(b.version)+`"`).MatchString(metrics) {
 		t.Fatalf("the agent does not report %s: %v\n%s", b.version, err, metrics)
 	}
 }

@@ -114,7 +114,7 @@ func TestMetricsShowHoldsPausesConflictsAndBackfills(t *testing.T) {
 	globex.is(`partner_paused{pact="tickets",partner="acme"}`, 1)
 	p.Acme.System.Edit(string(p.Acme.System.Tickets()["printer"][0].Key), "description", "acme's edit")
 	p.Globex.System.Edit(key, "description", "globex's edit")
-	globex.is(`events_total{kind="edited",system="tracker"}`, 2)
+	globex.is(`events_total{kind="edited",pact="tickets",system="tracker"}`, 2)
 	time.Sleep(3 * time.Second) // lets the age grow, if it wrongly does
 	acme.is("pending_oldest_age_seconds"+ofTracker, 0)
 	acme.Entente("sync", "resume", "--all")
@@ -122,8 +122,8 @@ func TestMetricsShowHoldsPausesConflictsAndBackfills(t *testing.T) {
 	acme.is("conflicts_open"+ofPact, 1)
 
 	p.Globex.System.Edit(key, "priority", "Highest")
-	globex.is(`holds_by_code{code="value.unmapped"}`, 1)
-	globex.is("holds", 1)
+	globex.is(`holds_by_code{code="value.unmapped",pact="tickets",system="tracker"}`, 1)
+	globex.is("holds"+ofTracker, 1)
 	globex.is("pending_oldest_age_seconds"+ofTracker, 0)
 
 	acme.Entente("sync", "load", "tracker")

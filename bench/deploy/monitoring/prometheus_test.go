@@ -52,10 +52,10 @@ func startPrometheus(t *testing.T, namespace string, hub *rig.Server, agents ...
 	for _, agent := range agents {
 		targets = append(targets, strconv.Quote(agent.Metrics))
 	}
-	config := strings.NewReplacer(
-		`["127.0.0.1:9443"]`, fmt.Sprintf("[%q]", hub.Metrics)+labels,
-		`["127.0.0.1:9444"]`, "["+strings.Join(targets, ", ")+"]"+labels,
-	).Replace(read(t, "deploy/prometheus/prometheus.yaml"))
+	config, _, _ := strings.Cut(read(t, "deploy/prometheus/prometheus.yaml"), "scrape_configs:")
+	const job = "\n  - job_name: %s\n    static_configs:\n      - targets: [%s]%s"
+	config += "scrape_configs:" + fmt.Sprintf(job, "entente-hub", strconv.Quote(hub.Metrics), labels) +
+		fmt.Sprintf(job, "entente-agent", strings.Join(targets, ", "), labels)
 	if !realTime {
 		config = strings.ReplaceAll(config, "_interval: 15s", "_interval: 4s")
 	}

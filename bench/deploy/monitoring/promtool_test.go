@@ -11,6 +11,7 @@ import (
 func TestPromtool(t *testing.T) {
 	promtool, dir := rig.Tool(t, "promtool"), rig.Root(t, "deploy", "prometheus")
 	rig.Run(t, dir, promtool, "check", "config", "prometheus.yaml")
+	rig.Run(t, dir, promtool, "test", "rules", "entente-up.test.yaml")
 	for _, role := range roles {
 		t.Run(role, func(t *testing.T) {
 			t.Parallel()

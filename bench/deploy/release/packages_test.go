@@ -167,10 +167,11 @@ func TestPackages(t *testing.T) {
 			if calls := m.systemctlCalls(p.install + " " + file); calls != restart {
 				t.Errorf("the installation called systemctl with:\n%s", calls)
 			}
-			m.sh(p.remove + " entente; test ! -e /usr/bin/entente; test ! -e /etc/entente; test ! -e /var/lib/entente; test ! -e /usr/share/doc/entente")
+			m.sh(p.remove + " entente; test ! -e /usr/bin/entente; test ! -e /etc/entente; test ! -e /var/lib/entente; test ! -e /usr/share/doc/entente; test ! -e /usr/share/entente")
 
 			m.sh(p.install + " " + file)
 			wantText(t, m.sh("entente --version"), versionLine(t))
+			m.sh("test -s /usr/share/entente/prometheus/entente-agent.rules.yaml; test -s /usr/share/entente/grafana/agent.json")
 			wantText(t, m.sh("MANWIDTH=200 man entente-agent-run"), "Run an agent", "--take-over")
 			wantText(t, m.sh(". /usr/share/bash-completion/completions/entente; complete -p entente; entente __complete hub tok"), "__start_entente", "token")
 			for _, unit := range []string{"entente-agent.service", "entente-hub.service"} {

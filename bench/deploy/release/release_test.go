@@ -21,6 +21,7 @@ import (
 
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/proto/build"
 )
 
 const version = deploytest.Version
@@ -66,7 +67,7 @@ func artifact(t *testing.T, suffix string) string {
 // versionLine returns the start of what entente --version must print.
 func versionLine(t *testing.T) string {
 	t.Helper()
-	return fmt.Sprintf("entente v%s (commit %.12s, ", version, rig.Run(t, dist(t), "git", "rev-parse", "HEAD"))
+	return fmt.Sprintf("entente %s (commit %.12s, ", version, rig.Run(t, dist(t), "git", "rev-parse", "HEAD"))
 }
 
 // TestReleaseIsReproducible builds again at a later time, with another directory, umask, time zone
@@ -122,6 +123,8 @@ func TestReleaseArchives(t *testing.T) {
 			checkExecutable(t, binary, goos, arch)
 			wantText(t, read(t, dir, "LICENSE"), "Apache License")
 			wantText(t, read(t, dir, "completions", "_entente"), "#compdef entente")
+			read(t, dir, "prometheus", "entente-agent.rules.yaml")
+			read(t, dir, "grafana", "agent.json")
 			read(t, dir, "man", "man1", "entente-agent-run.1.gz")
 			if platform == "linux/amd64" {
 				wantText(t, rig.Run(t, dir, binary, "--version"), versionLine(t))
@@ -226,5 +229,5 @@ func TestGoInstall(t *testing.T) {
 	t.Setenv("GOBIN", dir)
 	t.Setenv("CGO_ENABLED", "0")
 	rig.Run(t, dir, "go", "install", "-modcacherw", "-trimpath", "-ldflags=-w", mod.Path+"/cmd/entente@latest")
-	wantText(t, rig.Run(t, dir, filepath.Join(dir, "entente"), "--version"), "entente "+mod.Version+" (commit 0123456789ab, ")
+	wantText(t, rig.Run(t, dir, filepath.Join(dir, "entente"), "--version"), "entente "+build.Version+" (commit 0123456789ab, ")
 }

@@ -74,7 +74,7 @@ func checkRestartWithMetrics(t *testing.T, p *page.Page) {
 	jira.Await("Export is very slow")
 	shell.Await("curl -s "+urls["hub/hub.yaml"], "entente_hub_ready 1")
 	shell.Await("curl -s "+urls["agent.yaml"],
-		`(?s)entente_agent_holds 0.*entente_agent_hub_connected 1.*linked_records\S*"jira"} 1.*system_up\S*"jira"} 1`)
+		`(?s)entente_agent_holds\S*"jira"} 0.*entente_agent_hub_connected 1.*linked_records\S*"jira"} 1.*system_up\S*"jira"} 1`)
 }
 
 func TestDemo(t *testing.T) {

@@ -164,7 +164,7 @@ func (w *world) checkIdle() {
 		}
 		return versions
 	}
-	const head = "head_matched_timestamp_seconds"
+	const head = "attestation_matched_timestamp_seconds"
 	before, matched, sent := state(), map[*site]float64{}, map[*site]float64{}
 	for _, s := range w.sites() {
 		matched[s] = s.other.metric(head)

@@ -276,7 +276,7 @@ func (s *site) metric(name string) (sum float64) {
 	text, err := rig.Get("http://" + s.agent.Metrics + "/metrics")
 	must(s.t, err)
 	series := regexp.MustCompile(`(?m)^entente_agent_`+name+`(?:\{.*\})? (\S+)$`).FindAllStringSubmatch(text, -1)
-	if len(series) == 0 {
+	if len(series) == 0 && !strings.HasSuffix(name, "_timestamp_seconds") { // a time is absent before its first event
 		s.t.Fatalf("the agent has no metric %s", name)
 	}
 	for _, m := range series {

@@ -232,5 +232,5 @@ func TestVariablesSetThePortsOfTheAgentOnly(t *testing.T) {
 	wantText(t, start(t, rig.Binary(t), rig.Dir(t)).output, "http://"+console+"/login")
 	text, err := rig.Get("http://" + metrics + "/metrics")
 	must(t, err)
-	wantText(t, text, `entente_build_info{role="agent"`)
+	wantText(t, text, "\nentente_agent_info{", "\nentente_hub_ready ")
 }

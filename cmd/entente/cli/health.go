@@ -20,22 +20,38 @@ const (
 	maxHealthBytes = 64 << 10
 )
 
-// newHealth returns "entente agent health" or "entente hub health". server is "agent" or "hub node",
-// and defaultFile the name of its configuration file.
-func newHealth(server, defaultFile string) *cobra.Command {
+func newAgentHealth() *cobra.Command {
 	var file string
+	c := newHealth("agent", &file)
+	cmdutil.AddAgentFileFlag(c, &file)
+	return c
+}
+
+func newHubHealth() *cobra.Command {
+	file := cmdutil.DefaultHubFile()
+	c := newHealth("hub node", &file)
+	cmdutil.AddHubFileFlag(c, &file)
+	return c
+}
+
+// newHealth returns "entente agent health" or "entente hub health". server is "agent" or "hub node",
+// and file is the value of the flag -f, which the caller adds.
+func newHealth(server string, file *string) *cobra.Command {
 	var live bool
 	c := cmdutil.NewCommand("health", "Check that the "+server+" on this machine is ready",
 		"Request /readyz from the metrics address in the "+server+"'s configuration. This is a health check for\n"+
 			"containers that have no other program. The exit code is 0 if the check passes, and 1 if it fails.")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		address, err := cmdutil.MetricsAddress(file)
+		address, err := cmdutil.MetricsAddress(*file)
 		if err != nil {
 			return err
 		}
+		if address == "" && cmdutil.IsUpHub(*file) {
+			return render.Usagef("the hub of entente up shares the agent's metrics port; use entente agent health or entente hub status")
+		}
 		host, port, err := net.SplitHostPort(address)
 		if err != nil {
-			return render.Usagef("%s has no valid metrics address; add metrics: HOST:PORT, and restart the %s", file, server)
+			return render.Usagef("%s has no valid metrics address; add metrics: HOST:PORT, and restart the %s", *file, server)
 		}
 		if host == "" || net.ParseIP(host).IsUnspecified() {
 			host = "127.0.0.1"
@@ -50,7 +66,6 @@ func newHealth(server, defaultFile string) *cobra.Command {
 		}
 		return render.Done(c, text, "", nil)
 	}
-	c.Flags().StringVarP(&file, "file", "f", cmdutil.DefaultFile(defaultFile), "the "+server+"'s configuration file")
 	c.Flags().BoolVar(&live, "live", false, "request /healthz, which passes as long as a restart would not help")
 	render.AddOutputFlag(c)
 	return c

@@ -88,9 +88,9 @@ var keepOrder = sync.OnceFunc(func() { cobra.EnableCommandSorting = false })
 func addCommands(root *cobra.Command) {
 	keepOrder()
 	agent := agentcmd.NewAgent()
-	agent.AddCommand(newHealth("agent", cmdutil.AgentFile))
+	agent.AddCommand(newAgentHealth())
 	hub := hubcmd.New()
-	hub.AddCommand(hubcmd.NewCert(), newHealth("hub node", cmdutil.HubFile))
+	hub.AddCommand(hubcmd.NewCert(), newHubHealth())
 	pact := pactcmd.New()
 	pact.AddCommand(authoring.NewPactInit())
 

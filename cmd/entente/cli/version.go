@@ -8,12 +8,13 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/proto/build"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
 // version describes this build.
 type version struct {
-	cmdutil.Build
+	build.Info
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
 	Protocol int    `json:"protocol"`
@@ -22,7 +23,7 @@ type version struct {
 func (v version) String() string {
 	commit := ""
 	if v.Commit != "" {
-		commit = fmt.Sprintf("commit %.12s, ", v.Commit)
+		commit = "commit " + v.Revision() + ", "
 	}
 	if v.Modified {
 		commit += "modified, "
@@ -31,12 +32,12 @@ func (v version) String() string {
 }
 
 func readVersion() version {
-	return version{Build: cmdutil.ReadBuild(), Go: runtime.Version(), Protocol: wire.Protocol, Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	return version{Info: build.Read(), Go: runtime.Version(), Protocol: wire.Protocol, Platform: runtime.GOOS + "/" + runtime.GOARCH}
 }
 
 func newVersion() *cobra.Command {
 	c := cmdutil.NewCommand("version", "Print the version",
-		"Print the version of this program and of its sync protocol.")
+		"Print the version of this program, its commit if that is known, and the version of its sync protocol.")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		v := readVersion()
 		return render.Show(c, v, func(w *render.Text) { fmt.Fprintln(w, v) })

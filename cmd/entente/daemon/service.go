@@ -2,6 +2,9 @@ package daemon
 
 import "errors"
 
+// UpServiceName is the name of the service that runs "entente up".
+const UpServiceName = "entente"
+
 // Errors of this package.
 var (
 	ErrNoServiceManager = errors.New("services need Windows, or Linux with systemd")

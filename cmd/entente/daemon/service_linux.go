@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -63,8 +64,14 @@ func systemctl(args ...string) (string, error) {
 
 func unitPath(name string) (string, error) {
 	if isRoot() {
-		return "/etc/systemd/system/" + name + ".service", nil
+		return systemUnitPath(name), nil
 	}
+	return userUnitPath(name)
+}
+
+func systemUnitPath(name string) string { return "/etc/systemd/system/" + name + ".service" }
+
+func userUnitPath(name string) (string, error) {
 	dir, err := os.UserConfigDir()
 	return filepath.Join(dir, "systemd", "user", name+".service"), err
 }
@@ -79,6 +86,35 @@ func unitText(command []string, owner *syscall.Stat_t) string {
 		return fmt.Sprintf(unitFormat, strings.Join(words, " "), "", "default.target")
 	}
 	return fmt.Sprintf(unitFormat, strings.Join(words, " "), fmt.Sprintf("User=%d\nGroup=%d\n", owner.Uid, owner.Gid), "multi-user.target")
+}
+
+// unitCommand returns the command in a result of unitText.
+func unitCommand(text string) (command []string) {
+	_, rest, _ := strings.Cut(text, "\nExecStart=")
+	for {
+		quoted, err := strconv.QuotedPrefix(rest)
+		if err != nil { // the line has ended
+			return command
+		}
+		word, _ := strconv.Unquote(quoted) // QuotedPrefix has validated it
+		command = append(command, strings.NewReplacer("%%", "%", "$$", "$").Replace(word))
+		rest = strings.TrimPrefix(rest[len(quoted):], " ")
+	}
+}
+
+// ServiceCommand returns the program and the arguments of an installed service, or nil if they cannot be read.
+// A user's own service takes precedence over the system's, which may run as that user too.
+func ServiceCommand(name string) []string {
+	paths := []string{systemUnitPath(name)}
+	if own, err := userUnitPath(name); err == nil {
+		paths = slices.Insert(paths, 0, own)
+	}
+	for _, path := range paths {
+		if text, err := os.ReadFile(path); err == nil {
+			return unitCommand(string(text))
+		}
+	}
+	return nil
 }
 
 // InstallService registers a service that starts with the machine, and 5 seconds after a failure. It runs as the owner of the

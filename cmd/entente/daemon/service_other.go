@@ -19,3 +19,6 @@ func IsServiceRunning(string) (bool, error) { return false, ErrNoServiceManager 
 
 // ServiceLogCommand returns the command that prints the end of a service's log.
 func ServiceLogCommand(string) string { return "" }
+
+// ServiceCommand returns the program and the arguments of an installed service, or nil if they cannot be read.
+func ServiceCommand(string) []string { return nil }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kardianos/service"
 	"golang.org/x/sys/windows"
+	"golang.org/x/sys/windows/registry"
 	"golang.org/x/sys/windows/svc"
 	"golang.org/x/sys/windows/svc/mgr"
 
@@ -251,4 +252,20 @@ func (w eventWriter) Write(p []byte) (int, error) {
 		report = w.events.Info
 	}
 	return len(p), report(text)
+}
+
+// ServiceCommand returns the program and the arguments of an installed service, or nil if they cannot be read.
+func ServiceCommand(name string) []string {
+	// Unlike the service manager's API, the registry needs no administrator.
+	key, err := registry.OpenKey(registry.LOCAL_MACHINE, `SYSTEM\CurrentControlSet\Services\`+name, registry.QUERY_VALUE)
+	if err != nil {
+		return nil
+	}
+	defer key.Close()
+	line, _, err := key.GetStringValue("ImagePath")
+	if err != nil {
+		return nil
+	}
+	command, _ := windows.DecomposeCommandLine(line) // it is nil after an error
+	return command
 }

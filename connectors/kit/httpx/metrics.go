@@ -44,7 +44,7 @@ func newMetrics(r prometheus.Registerer, connection string) *metrics {
 			"Requests that were postponed because the wait would have been too long.", "connection", "priority"),
 		quotaLimit:     gauge("entente_connector_quota_limit", "Size of the API quota, as last reported by the system.", "connection", "bucket"),
 		quotaRemaining: gauge("entente_connector_quota_remaining", "Unused part of the API quota, as last reported by the system.", "connection", "bucket"),
-		quotaReset:     gauge("entente_connector_quota_reset_timestamp_seconds", "When the API quota is refilled; 0 if unknown.", "connection", "bucket"),
+		quotaReset:     gauge("entente_connector_quota_reset_timestamp_seconds", "When the API quota is refilled. Absent if that is unknown.", "connection", "bucket"),
 		clockOffset:    gauge("entente_connector_clock_offset_seconds", "How far the system's clock is ahead of the agent's.", "connection"),
 	}
 }
@@ -115,7 +115,11 @@ func (m *metrics) setQuota(bucket string, q quotaState) {
 	bucket = cmp.Or(bucket, "default")
 	m.quotaLimit.WithLabelValues(m.connection, bucket).Set(float64(q.limit))
 	m.quotaRemaining.WithLabelValues(m.connection, bucket).Set(float64(q.remaining))
-	m.quotaReset.WithLabelValues(m.connection, bucket).Set(float64(max(0, q.reset.Unix())))
+	if q.reset.IsZero() {
+		m.quotaReset.DeleteLabelValues(m.connection, bucket)
+	} else {
+		m.quotaReset.WithLabelValues(m.connection, bucket).Set(float64(q.reset.Unix()))
+	}
 }
 
 func (m *metrics) setClockOffset(d time.Duration) {

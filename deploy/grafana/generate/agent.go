@@ -24,12 +24,12 @@ var agentOverview = row{"Is it syncing?", []panel{
 	{
 		title: "Critical problems", description: "Reasons why changes do not sync, by code. entente status --details shows the cause and the remedy.",
 		unit: "none", colors: above(1, "red"),
-		queries: []query{{"{{code}}", `sum by (code) (entente_problem{SCOPE, severity="critical"}) or on () 0 * max(entente_agent_info{SCOPE})`}},
+		queries: []query{{"{{code}}", `sum by (code) (entente_problem{SCOPE, role="agent", severity="critical"}) or on () 0 * max(entente_agent_info{SCOPE})`}},
 	},
 	{
 		title: "Warnings", description: "Problems that need an administrator, such as holds, brakes and pauses, by code.",
 		unit: "none", colors: above(1, "orange"),
-		queries: []query{{"{{code}}", `sum by (code) (entente_problem{SCOPE, severity="warning"}) or on () 0 * max(entente_agent_info{SCOPE})`}},
+		queries: []query{{"{{code}}", `sum by (code) (entente_problem{SCOPE, role="agent", severity="warning"}) or on () 0 * max(entente_agent_info{SCOPE})`}},
 	},
 	{
 		title: "Partners not syncing", description: "Partners whose agent is offline or reports that it cannot sync. Unknown while the hub is unreachable.",
@@ -44,7 +44,7 @@ var agentOverview = row{"Is it syncing?", []panel{
 	{
 		title: "Holds", description: "Fields and records that do not sync until an administrator acts. See entente inbox.",
 		unit: "none", colors: above(1, "orange"),
-		queries: []query{{"Holds", `sum(entente_agent_holds{SCOPE})`}},
+		queries: []query{{"Holds", `sum(entente_agent_holds{SCOPE, pact=~"$pact"}) or 0 * max(entente_agent_info{SCOPE})`}},
 	},
 }}
 
@@ -68,7 +68,7 @@ var agentLag = row{"Lag", []panel{
 	{
 		title: "Time since the last poll", description: "It should stay near the connection's poll or idle_poll. Write-only systems are not polled.",
 		unit: "s", colors: above(1800, "red"),
-		queries: []query{{"{{system}}", `time() - max by (system) (entente_agent_last_poll_timestamp_seconds{SCOPE, pact=~"$pact"} > 0)`}},
+		queries: []query{{"{{system}}", `time() - max by (system) (entente_agent_last_poll_timestamp_seconds{SCOPE, pact=~"$pact"})`}},
 	},
 }}
 
@@ -84,7 +84,7 @@ var agentTraffic = row{"Traffic", []panel{
 	{
 		title: "Events", description: "Captured edits, shared and created records, confirmed writes and other events in each system.",
 		unit:    "ops",
-		queries: []query{{"{{system}} {{kind}}", `sum by (system, kind) (rate(entente_agent_events_total{SCOPE}[$__rate_interval]))`}},
+		queries: []query{{"{{system}} {{kind}}", `sum by (system, kind) (rate(entente_agent_events_total{SCOPE, pact=~"$pact"}[$__rate_interval]))`}},
 	},
 	{
 		title: "Queues", description: "Work that waits: records to read, writes to confirm, and ops for the hub.",
@@ -128,7 +128,7 @@ var agentAttention = row{"Holds and conflicts", []panel{
 	{
 		title: "Holds by cause", description: "Holds that need an administrator. entente explain CODE describes a cause.",
 		unit: "short", noValue: "No holds",
-		queries: []query{{"{{code}}", `sum by (code) (entente_agent_holds_by_code{SCOPE})`}},
+		queries: []query{{"{{code}} in {{pact}}", `sum by (pact, code) (entente_agent_holds_by_code{SCOPE, pact=~"$pact"})`}},
 	},
 	{
 		title: "Conflicts", description: "Concurrent edits of one field. The losing values are kept; see entente inbox.",
@@ -170,7 +170,7 @@ var agentAPI = row{"APIs of the systems", []panel{
 
 var agentBulk = row{"Records", []panel{
 	{
-		title: "Backfill", description: "Records of each system's latest backfill or resync: listed, done and waiting.",
+		title: "Backfill", description: "Records of each system's latest backfill or resync that are done or waiting.",
 		unit:    "short",
 		queries: []query{{"{{system}} {{state}}", `sum by (system, state) (entente_agent_backfill_records{SCOPE, pact=~"$pact"})`}},
 	},

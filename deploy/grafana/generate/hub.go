@@ -25,7 +25,7 @@ var hubOverview = row{"Is it syncing?", []panel{
 	{
 		title: "Problems", description: "Warnings and critical problems that the nodes report. entente hub status lists them with their remedies.",
 		unit: "none", colors: above(1, "red"),
-		queries: []query{{"Problems", `count(group by (namespace, code, subject) (entente_problem{namespace=~"$namespace", job=~"$job", severity!="info"})) or ` +
+		queries: []query{{"Problems", `count(group by (namespace, code, subject) (entente_problem{namespace=~"$namespace", job=~"$job", role="hub", severity!="info"})) or ` +
 			`0 * max(entente_hub_ready{namespace=~"$namespace", job=~"$job"})`}},
 	},
 	{
@@ -116,7 +116,7 @@ var hubStorage = row{"Storage", []panel{
 	{
 		title: "Data directory", description: "Size of each node's files.",
 		unit:    "bytes",
-		queries: []query{{"{{instance}}", `entente_hub_store_bytes{SCOPE}`}},
+		queries: []query{{"{{instance}}", `entente_hub_data_directory_bytes{SCOPE}`}},
 	},
 	{
 		title: "Free disk space", description: "Free space on each node's data volume.",
@@ -135,8 +135,8 @@ var hubUpkeep = row{"Backups and resources", []panel{
 		title: "Age of the newest backup", description: "Time since a scheduled backup was verified. It should stay below the interval.",
 		unit: "s", noValue: "No scheduled backup",
 		queries: []query{
-			{"age", `time() - max(entente_hub_backup_last_success_timestamp_seconds{SCOPE} > 0)`},
-			{"interval", `max(entente_hub_backup_interval_seconds{SCOPE} > 0)`},
+			{"age", `time() - max(entente_hub_backup_last_success_timestamp_seconds{SCOPE})`},
+			{"interval", `max(entente_hub_backup_interval_seconds{SCOPE})`},
 		},
 	},
 	{

@@ -43,7 +43,7 @@ and exits.`)
 		}
 		return RunAgent(c.Context(), daemon.Options{
 			File: file, TakeOver: takeOver, Paused: paused,
-			Runtime: config.Runtime{Log: log, Recorder: recorder},
+			Runtime: config.Runtime{Log: log, Metrics: cmdutil.NewRegistry(), Recorder: recorder},
 		})
 	}
 	cmdutil.AddAgentFileFlag(c, &file)
@@ -54,10 +54,10 @@ and exits.`)
 	return c
 }
 
-// RunAgent runs an agent as the only one of this process, until ctx ends. opts.Runtime needs only Log and Recorder.
+// RunAgent runs an agent as the only one of this process, until ctx ends. opts.Runtime needs only Log, Metrics and Recorder.
 func RunAgent(ctx context.Context, opts daemon.Options) error {
 	go cmdutil.TuneAgentMemory(ctx)
-	opts.Runtime.Metrics, opts.Runtime.Software = cmdutil.NewRegistry(), cmdutil.Software()
+	opts.Runtime.Software = cmdutil.Software()
 	opts.Runtime.Profiles = &config.Profiles{
 		Dir:  filepath.Join(filepath.Dir(opts.File), profiles.Dir),
 		Read: func() (map[string]connectors.Spec, error) { return all.SpecsFor(opts.File) },

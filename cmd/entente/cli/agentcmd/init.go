@@ -129,6 +129,7 @@ func (f *initFlags) run(c *cobra.Command, args []string) error {
 	} else if f.file == "" {
 		f.file = cmdutil.DefaultFile(cmdutil.AgentFile)
 	}
+	f.file = cmdutil.AgentFileAt(f.file)
 	if _, err := os.Stat(f.file); err != nil {
 		if f.copyFrom != "" {
 			err = f.copyFiles()

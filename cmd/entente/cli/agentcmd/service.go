@@ -25,9 +25,6 @@ import (
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-// UpServiceName is the name of the service that runs "entente up".
-const UpServiceName = "entente"
-
 const (
 	defaultServiceName  = "entente-agent"
 	serviceStartTimeout = 2 * time.Minute
@@ -42,7 +39,7 @@ func newService() *cobra.Command {
 	return cmdutil.NewGroup("service", "Run an agent as a service of Windows or systemd",
 		`Run an agent as a service. On Windows, these commands need a terminal that runs as administrator. On Linux, root
 gets a system service, and every other user a service of their own. The deb and rpm packages have the unit
-entente-agent already. For a directory of entente up, use entente up --install-service, and here --name `+UpServiceName+".",
+entente-agent already. For a directory of entente up, use entente up --install-service, and here --name `+daemon.UpServiceName+".",
 		newServiceCommand("install", "Register the agent as a service",
 			`Register the agent as a service that starts with the machine and restarts after a failure. On Windows, it runs
 under its own account, which may change the data directory and the whole directory of the agent's file, and logs
@@ -138,7 +135,7 @@ func (f *serviceFlags) register(in daemon.Installation) error {
 
 // InstallUpService installs and starts the service of "entente up", and waits until the agent of file responds.
 func InstallUpService(ctx context.Context, file string, in daemon.Installation) error {
-	f := serviceFlags{name: UpServiceName, file: file}
+	f := serviceFlags{name: daemon.UpServiceName, file: file}
 	loaded, err := f.load()
 	if err != nil {
 		return err

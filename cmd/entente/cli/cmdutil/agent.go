@@ -1,7 +1,6 @@
 package cmdutil
 
 import (
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -13,37 +12,27 @@ import (
 // AddAgentFileFlag adds -f to a command that reads an agent's configuration.
 func AddAgentFileFlag(c *cobra.Command, file *string) {
 	*file = DefaultFile(AgentFile)
-	c.Flags().VarP((*agentFileValue)(file), "file", "f", "the agent's configuration file, or its directory")
+	c.Flags().VarP(fileValue{file, AgentFileAt}, "file", "f", "the agent's configuration file, or its directory")
 }
 
 // AddAgentFlag is like AddAgentFileFlag, and also adds the synonym --agent, which the commands that call an agent have too.
 func AddAgentFlag(c *cobra.Command, file *string) {
 	AddAgentFileFlag(c, file)
-	c.Flags().Var((*agentFileValue)(file), "agent", "same as -f")
+	c.Flags().Var(fileValue{file, AgentFileAt}, "agent", "same as -f")
 }
 
-// agentFileValue is a flag value that resolves a directory to its agent.yaml.
-type agentFileValue string
-
-func (v *agentFileValue) String() string { return string(*v) }
-func (v *agentFileValue) Type() string   { return "string" }
-
-func (v *agentFileValue) Set(path string) error {
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		path = filepath.Join(path, AgentFile)
+// AgentFileAt returns the agent.yaml in path if path is a directory, and otherwise path.
+func AgentFileAt(path string) string {
+	if isDir(path) {
+		return filepath.Join(path, AgentFile)
 	}
-	*v = agentFileValue(path)
-	return nil
+	return path
 }
 
 // AgentSocket returns the admin socket of an agent. The path is its configuration
 // file, a directory that contains agent.yaml, or its data directory.
 func AgentSocket(path string) (string, error) {
-	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		return config.AgentSocket(path)
-	}
-	file := filepath.Join(path, AgentFile)
-	if _, err := os.Stat(file); err == nil {
+	if file := AgentFileAt(path); file == path || exists(file) {
 		return config.AgentSocket(file)
 	}
 	return configfile.AdminSocket(filepath.Clean(path)), nil

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/build"
 )
 
 // Default names of the configuration files.
@@ -24,19 +25,43 @@ const (
 )
 
 // DefaultFile returns the configuration file to use without a flag: the one in ENTENTE_CONFIG, or
-// else name, which is AgentFile or HubFile. If the variable is a directory, the file is name in it.
+// else name. If the variable is a directory, the file is name in it. For a hub node, see [DefaultHubFile].
 func DefaultFile(name string) string {
 	path := os.Getenv(FileEnv)
-	if info, err := os.Stat(path); path == "" || err == nil && info.IsDir() {
+	if path == "" || isDir(path) {
 		return filepath.Join(path, name)
 	}
 	return path
 }
 
-// HasDefaultFile reports whether ENTENTE_CONFIG is set, or the working directory has the file name.
-func HasDefaultFile(name string) bool {
-	_, err := os.Stat(name)
+// HasDefaultFile reports whether ENTENTE_CONFIG is set, or else whether the default file exists.
+func HasDefaultFile(file string) bool {
+	_, err := os.Stat(file)
 	return os.Getenv(FileEnv) != "" || !errors.Is(err, os.ErrNotExist)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// fileValue is the value of -f. resolve turns the argument, which may be a directory, into a file.
+type fileValue struct {
+	file    *string
+	resolve func(path string) string
+}
+
+func (v fileValue) String() string { return *v.file }
+func (v fileValue) Type() string   { return "string" }
+
+func (v fileValue) Set(path string) error {
+	*v.file = v.resolve(path)
+	return nil
 }
 
 // NewCommand returns a command that accepts the arguments that use names before its first flag. One in brackets is
@@ -101,7 +126,7 @@ func DevSocketDir() string {
 }
 
 // Software returns the name and version that this binary reports to a hub.
-func Software() string { return "entente/" + ReadBuild().Version }
+func Software() string { return build.Read().Software() }
 
 // CheckDir returns an error that names setting, a flag or a key, if dir cannot be written or created.
 func CheckDir(setting, dir string) error {

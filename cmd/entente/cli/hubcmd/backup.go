@@ -1,7 +1,6 @@
 package hubcmd
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -68,10 +67,14 @@ func readRecipients(node *nodeFlags, file string, plain bool) ([]byte, error) {
 		return nil, nil
 	case file != "":
 		return readFlagFile(file)
-	case node.socket != "" || node.context.Name != "":
+	}
+	path, _, err := node.find()
+	if err != nil {
+		return nil, err
+	}
+	if path == "" {
 		return nil, render.Usagef("without a config file, add --recipients FILE or --plain")
 	}
-	path := cmp.Or(node.file, cmdutil.DefaultFile(cmdutil.HubFile))
 	keys, plain, err := config.HubRecipients(path)
 	if err == nil && len(keys) == 0 && !plain {
 		return nil, render.Usagef("%s has no backup recipients: add --recipients FILE or --plain", path)

@@ -26,12 +26,18 @@ func NewCert() *cobra.Command {
 and those of agents. Both kinds renew themselves.`,
 		newCertInit(), newCertRenew(), newCertRevoke())
 	for _, sub := range c.Commands() {
-		sub.Flags().String("dir", "ca", "directory of the CA")
+		sub.Flags().String("dir", "ca", "directory of the CA; in the directory of entente up, the default is hub/ca")
 	}
 	return c
 }
 
-func caDirOf(c *cobra.Command) cluster.CADir { return cluster.CADir(c.Flag("dir").Value.String()) }
+func caDirOf(c *cobra.Command) cluster.CADir {
+	dir := c.Flag("dir")
+	if file := cmdutil.DefaultHubFile(); !dir.Changed && cmdutil.IsUpHub(file) {
+		return cluster.CADir(filepath.Join(filepath.Dir(file), dir.Value.String()))
+	}
+	return cluster.CADir(dir.Value.String())
+}
 
 // rootKey is the destination of a new root key: a file, or else the command's output.
 type rootKey struct{ file, text string }

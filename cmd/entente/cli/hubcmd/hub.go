@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -34,8 +35,9 @@ func New() *cobra.Command {
 		`Run and administer a hub, the cluster of one or more nodes that merges changes and
 distributes them to agents.
 
-Most commands call a running node through its admin socket. They use hub.yaml in the current
-directory, unless you select a node with -f, --socket or --context.`,
+Most commands call a running node through its admin socket. They use the hub of the current
+directory: its hub.yaml, or the hub of entente up. Elsewhere, they use the hub of entente up
+--install-service. To select another node, use -f, --socket or --context.`,
 		newInit(), newRun(), newStatus(), newConsole(), newToken(), newAgents(), newRevoke(), newMembers(), newRemove(), newTransfer(),
 		newPacts(), newErase(), newDigest(), newBackup(), newRecover())
 }
@@ -55,7 +57,7 @@ that its state differs from the other nodes', it prints the cause and exits.`)
 		}
 		go cmdutil.TuneMemory(c.Context())
 		cmdutil.LogEnvWarnings(log, file, nil)
-		node, err := OpenNode(c.Context(), file, "", log)
+		node, err := OpenNode(c.Context(), file, nil, log)
 		if err != nil {
 			return err
 		}
@@ -81,14 +83,26 @@ type Node struct {
 	log     *slog.Logger
 }
 
-// OpenNode starts the node of a config file. ownSite is hub.Config.OwnSite. The caller must call Run.
-func OpenNode(ctx context.Context, file string, ownSite crdt.Site, log *slog.Logger) (*Node, error) {
+// OwnAgent describes an agent that runs in the same process as a node.
+type OwnAgent struct {
+	// Site is hub.Config.OwnSite.
+	Site crdt.Site
+	// Metrics is the registry that the agent serves. The node adds its metrics, unless it has a metrics port of its own.
+	Metrics *prometheus.Registry
+}
+
+// OpenNode starts the node of a config file. agent is nil if the node has the process to itself. The caller must call Run.
+func OpenNode(ctx context.Context, file string, agent *OwnAgent, log *slog.Logger) (*Node, error) {
 	loaded, err := config.LoadHub(file, log, cmdutil.NewRegistry())
 	if err != nil {
 		return nil, err
 	}
-	if ownSite != "" {
+	if agent != nil {
 		leavePortsToAgent(loaded)
+		loaded.Config.OwnSite = agent.Site
+		if loaded.Metrics == "" {
+			loaded.Config.Metrics = agent.Metrics
+		}
 	}
 	if err := daemon.ListenHub(loaded); err != nil {
 		return nil, render.EnvironmentError(err)
@@ -100,7 +114,6 @@ func OpenNode(ctx context.Context, file string, ownSite crdt.Site, log *slog.Log
 	n.agents, n.Client = &movableListener{current: loaded.Config.AgentListener}, admin.NewClient(loaded.Config.AdminSocket)
 	n.current.Store(loaded)
 	loaded.Config.AgentListener = n.agents
-	loaded.Config.OwnSite = ownSite
 	loaded.Config.SoftwareVersion = cmdutil.Software()
 	loaded.Config.OnFatal = func(err error) { n.fatal <- err }
 	loaded.Config.AdminServices = n.console.Handle

@@ -2,12 +2,14 @@ package hubcmd
 
 import (
 	"log/slog"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/config"
@@ -23,7 +25,7 @@ type nodeFlags struct {
 // the selected node.
 func (f *nodeFlags) connect(c *cobra.Command, run func(client *admin.Client, args []string) error) *cobra.Command {
 	c.Flags().StringVar(&f.socket, "socket", "", "the node's admin socket (default: from its config file)")
-	c.Flags().StringVarP(&f.file, "file", "f", "", "the node's config file (default: "+cmdutil.HubFile+")")
+	cmdutil.AddHubFileFlag(c, &f.file)
 	f.context.Add(c)
 	for _, flag := range []string{"socket", "file", "context"} {
 		render.MarkSelector(c, "hub", flag, flag)
@@ -41,32 +43,60 @@ func (f *nodeFlags) connect(c *cobra.Command, run func(client *admin.Client, arg
 	return c
 }
 
-// socketPath prefers the flags, then ENTENTE_CONFIG or hub.yaml in the current directory, then the saved context.
+// socketPath returns the admin socket of the selected node.
 func (f *nodeFlags) socketPath() (string, error) {
-	if f.socket != "" {
-		return f.socket, nil
+	file, socket, err := f.find()
+	if err != nil {
+		return "", err
 	}
-	if f.file != "" {
-		return config.HubSocket(f.file)
+	if socket != "" {
+		return socket, nil
 	}
-	if cmdutil.HasDefaultFile(cmdutil.HubFile) && f.context.Explicit() == "" {
-		return config.HubSocket(cmdutil.DefaultFile(cmdutil.HubFile))
+	return config.HubSocket(file)
+}
+
+// find returns either the config file or the admin socket of the selected node. In order of precedence, it uses the flags,
+// ENTENTE_CONTEXT, ENTENTE_CONFIG, the working directory, the selected context, and the service of "entente up".
+func (f *nodeFlags) find() (file, socket string, err error) {
+	if f.socket != "" || f.file != "" {
+		return f.file, f.socket, nil
+	}
+	if file := cmdutil.DefaultHubFile(); cmdutil.HasDefaultFile(file) && f.context.Explicit() == "" {
+		return file, "", nil
 	}
 	target, name, err := f.context.Resolve()
 	switch {
 	case err != nil:
-		return "", err
+		return "", "", err
 	case target.Hub != "":
-		return target.Hub, nil
+		return "", target.Hub, nil
 	case name != "":
-		return "", render.Usagef("context %s has no hub socket: add -f FILE or --socket PATH", name)
+		return "", "", render.Usagef("context %s has no hub socket: add -f FILE or --socket PATH", name)
 	}
-	return "", render.Usagef("no node selected, and no %s in this directory: add -f FILE or --socket PATH", cmdutil.HubFile)
+	// The directory of another agent does not mean the service's hub.
+	if file := serviceHubFile(); file != "" && !cmdutil.HasDefaultFile(cmdutil.AgentFile) {
+		return file, "", nil
+	}
+	return "", "", render.Usagef("no node selected, and no hub in this directory: add -f with the directory of a node or of entente up, or --socket PATH")
+}
+
+// serviceHubFile returns the file of the hub that the service of "entente up" runs, or "" if there is none.
+func serviceHubFile() string {
+	command := daemon.ServiceCommand(daemon.UpServiceName)
+	i := slices.Index(command, "--dir")
+	if i < 0 || i+1 == len(command) {
+		return ""
+	}
+	if file := cmdutil.HubFileAt(command[i+1]); cmdutil.IsUpHub(file) {
+		return file
+	}
+	return ""
 }
 
 // addConfigFlag adds -f to a command that opens the node's directory itself.
 func addConfigFlag(c *cobra.Command, file *string) {
-	c.Flags().StringVarP(file, "file", "f", cmdutil.DefaultFile(cmdutil.HubFile), "the node's config file")
+	*file = cmdutil.DefaultHubFile()
+	cmdutil.AddHubFileFlag(c, file)
 	render.MarkSelector(c, "hub", "file", "file")
 }
 

@@ -21,7 +21,7 @@ func (u *up) installService(c *cobra.Command) (err error) {
 		return err
 	}
 	in := daemon.Installation{
-		Args:      []string{"up", "--dir", u.dir, "--service", agentcmd.UpServiceName},
+		Args:      []string{"up", "--dir", u.dir, "--service", daemon.UpServiceName},
 		ConfigDir: u.dir, PrivateDirs: []string{u.path(dataDir), u.path(config.SecretsDir)},
 	}
 	if u.has(hubFile) {

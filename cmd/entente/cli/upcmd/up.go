@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
@@ -36,7 +37,7 @@ import (
 
 // Paths below the directory.
 const (
-	hubDir     = "hub"
+	hubDir     = cmdutil.UpHubDir
 	hubFile    = hubDir + "/" + cmdutil.HubFile
 	dataDir    = "data"
 	backupsDir = "backups"
@@ -77,6 +78,8 @@ type up struct {
 	log    *slog.Logger
 	record cmdutil.RecordFlag
 	node   *hubcmd.Node // nil if the agent uses another hub
+	// metrics is shared by the agent and the hub, so that one port serves both.
+	metrics *prometheus.Registry
 }
 
 // New returns "entente up".
@@ -131,6 +134,7 @@ func (u *up) addCommon(c *cobra.Command) {
 			return err
 		}
 		u.out, u.isService = c.OutOrStdout(), c.Flag("service").Changed
+		u.metrics = cmdutil.NewRegistry()
 		if u.install {
 			return u.explainRestore(u.installService(c))
 		}
@@ -204,7 +208,7 @@ func (u *up) run(c *cobra.Command, agent func(context.Context, daemon.OwnHub) er
 	if err != nil {
 		return err
 	}
-	u.node, err = hubcmd.OpenNode(c.Context(), u.path(hubFile), settings.Agent.Site, u.log.With("role", "hub"))
+	u.node, err = hubcmd.OpenNode(c.Context(), u.path(hubFile), &hubcmd.OwnAgent{Site: settings.Agent.Site, Metrics: u.metrics}, u.log.With("role", "hub"))
 	if err != nil {
 		return err
 	}
@@ -238,6 +242,6 @@ func (u *up) runAgent(ctx context.Context, hub daemon.OwnHub) error {
 	}
 	return agentcmd.RunAgent(ctx, daemon.Options{
 		File: u.path(cmdutil.AgentFile), Paused: u.paused, OwnHub: hub, Tasks: tasks,
-		Runtime: config.Runtime{Log: u.log, Recorder: recorder},
+		Runtime: config.Runtime{Log: u.log, Metrics: u.metrics, Recorder: recorder},
 	})
 }

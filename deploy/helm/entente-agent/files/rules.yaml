@@ -1,4 +1,4 @@
-# Alerts for Entente agents. docs/operate/monitoring.md has a section for each.
+# Alerts for Entente agents, including entente up. docs/operate/monitoring.md has a section for each.
 #
 # An agent decides its own problems and their severities, so one rule covers everything that it can notice.
 # The others are about what a process cannot report itself. An agent is identified by the labels cluster,
@@ -30,7 +30,7 @@ groups:
             )
             unless group by (cluster, namespace, job, site, agent) (entente_agent_info)
           ) or (
-            up{job=~".*entente-agent.*"} == 0
+            up{job=~".*entente-(agent|up).*"} == 0
             unless on (cluster, namespace, job, instance) last_over_time(entente_agent_info[1d])
           )
         for: 4m

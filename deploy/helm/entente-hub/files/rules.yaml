@@ -5,6 +5,9 @@
 #
 # The nodes of one hub are the targets that have the same labels cluster, namespace and job. The
 # first two are optional. If Prometheus scrapes several hubs, they must differ in one of the three.
+#
+# The target of entente up is both a hub and an agent, and that agent repeats most problems of its hub. So that one
+# cause fires one alert, these rules leave out what entente-agent.rules.yaml reports for the same target.
 groups:
   - name: entente-hub-problems
     rules:
@@ -12,8 +15,11 @@ groups:
       - alert: EntenteHubCritical
         expr: |
           max by (cluster, namespace, job, code, subject) (
-            entente_problem{role="hub", severity="critical", code!="leader.none"}
-            or entente_problem{role="hub", severity="critical"} unless on (cluster, namespace, job) entente_hub_raft_is_leader == 1
+            (
+              entente_problem{role="hub", severity="critical", code!="leader.none"}
+              or entente_problem{role="hub", severity="critical"} unless on (cluster, namespace, job) entente_hub_raft_is_leader == 1
+            )
+            unless on (cluster, namespace, job, instance, code, severity) entente_problem{role="agent"}
           )
         for: 2m
         labels:
@@ -26,7 +32,11 @@ groups:
           runbook_url: https://github.com/entente-sync/entente/blob/main/docs/operate/monitoring.md#ententehubcritical
 
       - alert: EntenteHubWarning
-        expr: max by (cluster, namespace, job, code, subject) (entente_problem{role="hub", severity="warning"})
+        expr: |
+          max by (cluster, namespace, job, code, subject) (
+            entente_problem{role="hub", severity="warning"}
+            unless on (cluster, namespace, job, instance, code, severity) entente_problem{role="agent"}
+          )
         for: 10m
         labels:
           severity: warning
@@ -45,8 +55,11 @@ groups:
         expr: |
           (
             group by (cluster, namespace, job) (
-              last_over_time(entente_hub_ready[1h])
-              or last_over_time(entente_hub_ready[1d]) and on (cluster, namespace, job, instance) up == 0
+              (
+                last_over_time(entente_hub_ready[1h])
+                or last_over_time(entente_hub_ready[1d]) and on (cluster, namespace, job, instance) up == 0
+              )
+              unless on (cluster, namespace, job, instance) last_over_time(entente_agent_info[1d])
             )
             or group by (cluster, namespace, job) (up{job=~".*entente-hub.*"} == 0)
           )
@@ -70,6 +83,7 @@ groups:
             or changes(process_start_time_seconds[20m]) >= 2 and avg_over_time(up[10m]) < 0.5
           )
           and on (cluster, namespace, job, instance) last_over_time(entente_hub_ready[20m])
+          unless on (cluster, namespace, job, instance) last_over_time(entente_agent_info[20m])
         for: 1m
         labels:
           severity: critical
