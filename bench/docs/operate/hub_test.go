@@ -21,7 +21,7 @@ func TestOperatePages(t *testing.T) {
 
 	acme := p.Terminal("acme")
 	p.Next("docs/operate/repair.md")
-	p.Run(page.Hooks{"a saved log": func() { acme.Write("agent.log", acme.Process("agent run").Output()) }})
+	p.Run(nil)
 
 	p.Next("docs/operate/upgrade.md")
 	p.Run(page.Hooks{
