@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/setup"
-	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -58,7 +58,7 @@ func (u *up) announce(ctx context.Context) error {
 	link.Url = strings.Replace(link.Url, "#", "?now#", 1) // signs in without a click
 	stop := "To stop, press Ctrl-C."
 	if u.install {
-		stop = "Entente runs as a service.\nTo stop or remove that, run entente agent service stop or uninstall, with --name " + agentcmd.UpServiceName + "."
+		stop = "Entente runs as a service.\nTo stop or remove that, run entente agent service stop or uninstall, with --name " + daemon.UpServiceName + "."
 	}
 	fmt.Fprintf(u.out, "Entente is running. Open its console:\n\n  %s\n\nThe link works once. With a password or passkey, sign in at the same address later.\n"+
 		"For another link, run entente console. %s\n", link.Url, stop)
