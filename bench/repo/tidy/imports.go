@@ -26,7 +26,7 @@ func Areas() []Area {
 		{"hub", []string{"crdt", "proto"}},
 		{"cmd", []string{"crdt", "proto", "connectors", "agent", "hub", "deploy", "docs"}},
 		{"bench", []string{"crdt", "proto", "connectors", "agent", "hub", "cmd", "deploy"}},
-		{"deploy/release", []string{"cmd/entente/cli"}}, // for man pages and completions
+		{"deploy/release", []string{"cmd/entente/cli", "proto/build"}}, // for man pages, completions and the version
 		{"deploy", []string{"crdt", "proto", "connectors", "agent", "hub"}},
 	}
 }
