@@ -36,8 +36,8 @@ type KeySequence[L Loaded] interface {
 
 // markState is the state of a database at its highest mark.
 type markState struct {
-	Highest int64  `json:"highest"` // 0 if the database is not known to have a mark
-	Server  string `json:"server,omitempty"`
+	Highest int64  `json:"highest"`            // 0 if the database is not known to have a mark
+	Server  string `json:"server,omitempty"`   // "" if it is not known
 	LastKey int64  `json:"last_key,omitempty"` // see KeySequence
 }
 
@@ -187,7 +187,7 @@ func (t *Table[L]) FindRollback(ctx context.Context, suspected bool) (*connector
 		kept = 0
 	}
 	r := &connectors.Rollback{Kept: min(kept, highest), Lost: max(highest+1, t.Env.Now().UnixMilli())}
-	r.Failover = !dropped && (suspected || l.Base().Server != server)
+	r.Failover = !dropped && (suspected || server != "" && l.Base().Server != server)
 	if i, found := slices.BinarySearch(recent, kept); found && i+1 < len(recent) {
 		r.FirstLost = recent[i+1]
 	}
