@@ -121,11 +121,11 @@ func Of(c *connectors.Entry) Mark {
 		text = html.UnescapeString(text)
 	}
 	if !strings.Contains(text, zero) {
-		return ""
+		return OfV02(text)
 	}
 	match := hiddenPattern.FindStringSubmatch(text)
 	if match == nil {
-		return ""
+		return OfV02(text)
 	}
 	bits, _ := strconv.ParseUint(showBits.Replace(match[1]), 2, markBits) // the pattern admits only bits
 	return Mark(fmt.Sprintf("%0*x", markDigits, bits))
@@ -136,8 +136,8 @@ func Of(c *connectors.Entry) Mark {
 func Defuse(text string) string {
 	// A mark has markBits+1 of these characters, so a text with fewer cannot contain one. Every mark begins with the character
 	// zero, so removing that character suffices.
-	if strings.Count(text, zero)+strings.Count(text, one) <= markBits {
-		return text
+	if strings.Count(text, zero)+strings.Count(text, one) > markBits {
+		text = strings.ReplaceAll(text, zero, "")
 	}
-	return strings.ReplaceAll(text, zero, "")
+	return defuseV02(text)
 }
