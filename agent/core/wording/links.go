@@ -38,18 +38,18 @@ func Linked(r Relation, others []Ticket) string {
 // has no number, any such comment counts.
 func RelationIn(format markup.Format, comment string, other Ticket) (Relation, bool) {
 	text, _ := markup.VisibleText(format, comment) // an unreadable comment announces nothing
-	words := func(text string) string {
-		return " " + strings.NewReplacer(".", " ", ",", " ", "\n", " ").Replace(text) + " "
-	}
-	if other.Number != "" && !strings.Contains(words(text), words(other.ShownNumber())) {
-		return 0, false
-	}
 	for r, start := range relationStarts {
-		if strings.HasPrefix(text, start) {
+		if strings.HasPrefix(text, start) && (other.Number == "" || hasNumber(text, other.ShownNumber())) {
 			return Relation(r), true
 		}
 	}
-	return 0, false
+	return v02RelationIn(text, other)
+}
+
+// hasNumber reports whether a text has a ticket's number as a word of its own.
+func hasNumber(text, number string) bool {
+	words := strings.NewReplacer(".", " ", ",", " ", "\n", " ")
+	return strings.Contains(" "+words.Replace(text)+" ", " "+words.Replace(number)+" ")
 }
 
 // LinkField returns the text of a field that shows a ticket's counterparts, both as plain text and as CommonMark.

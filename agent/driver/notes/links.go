@@ -91,12 +91,16 @@ func (p *planner) planLinks(tx store.Tx, it item) (*task, error) {
 // link, or else a note. A desk always gets the note, which tells its staff that the escalation has arrived.
 func (p *planner) planNumbers(tx store.Tx, it item, sh *shadow.Record, others []reports.Counterpart) (*task, error) {
 	numbered := lists.Filter(others, func(c reports.Counterpart) bool { return c.Number != "" && c.End != wording.Left })
-	if field := p.binding.Notes().LinkField; len(numbered) > 0 && field != "" {
+	unshown, err := p.withoutV02Links(tx, sh, numbered)
+	if err != nil {
+		return nil, err
+	}
+	if field := p.binding.Notes().LinkField; len(unshown) > 0 && field != "" {
 		return p.ifPending(tx, p.fieldTask(sh, p.field(field), reports.Tickets(numbered)))
 	}
 	var rest []reports.Counterpart
 	linker, native := p.config.Object.(connectors.Linker)
-	for _, c := range numbered {
+	for _, c := range unshown {
 		link := connectors.Link{ID: strings.ToLower(string(c.Site) + "/" + c.System), Label: c.Side.Name, Number: c.ShownNumber(), URL: c.URL}
 		t := &task{
 			record: sh.ID, key: sh.Key, subject: "link/" + link.ID, digest: digestOf(sh.Key, link),

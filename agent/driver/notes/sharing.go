@@ -88,6 +88,9 @@ func (p *planner) planEnded(tx store.Tx, sh *shadow.Record, c *reports.Counterpa
 	}
 	t := sharingTask(sh, shadow.SystemName(c.Site, c.System), c.EndOp.String())
 	t.compose = func(rec *connectors.Record) (*note, error) {
+		if hasV02StoppedNote(rec, c.EndMillis+systemio.ClockOffset(p.config.Object).Milliseconds()) {
+			return nil, nil
+		}
 		return stoppedNote(rec, c.EndOp, wording.Paragraph(text)), nil
 	}
 	return p.ifPending(tx, t)
@@ -153,6 +156,9 @@ func (p *planner) planResumed(tx store.Tx, sh *shadow.Record, others []reports.C
 		t := sharingTask(sh, system)
 		t.compose = compose
 		_, hasEnded, err := p.ledgerRow(t).Get(tx)
+		if err == nil && !hasEnded && system == "" {
+			hasEnded, err = p.hasV02Ended(tx, sh)
+		}
 		if err != nil {
 			return nil, err
 		}
