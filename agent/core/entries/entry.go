@@ -212,7 +212,7 @@ func loadEntry(p *Planner, rule model.CollectionRule, child crdt.RecordID) (e en
 		return e, false
 	}
 	e = decodeEntry(child, &r, val)
-	e.author.Side = p.Config.SideOf(e.site, e.system, e.author.Side.Name)
+	e.author.Side = p.Config.SideOf(e.site, withoutV02Prefix(e.system), e.author.Side.Name)
 	// A new copy of an old entry states the time of the original. For an existing copy, shownBy replaces this value.
 	e.author.Late = p.Now-e.atMillis > wording.LateAfter.Milliseconds()
 	e.forceInternal = field.Visibility == pact.VisibilityInternal || rule.Hides()
