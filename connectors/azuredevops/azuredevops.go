@@ -49,6 +49,7 @@ type Options struct {
 // Scope selects the work items of an object.
 type Scope struct {
 	Project         string   `yaml:"project,required" doc:"name of the project; all its work items sync, except those for tests, code reviews and feedback"`
+	Type            string   `yaml:"type" doc:"sync only the work items of this type, such as Bug; new work items get it"`
 	Area            string   `yaml:"area" doc:"area path, beginning with the project; includes the areas below it, and receives new work items"`
 	WIQL            string   `yaml:"wiql" doc:"WIQL condition that selects the work items, without ORDER BY"`
 	RestrictedAreas []string `yaml:"restricted_areas" doc:"area paths whose work items are confidential"`
@@ -184,6 +185,8 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	switch {
 	case !isName(s.Project):
 		return nil, c.env.BadSetting("scope.project", "set the name of the project")
+	case s.Type != "" && !isName(s.Type):
+		return nil, c.env.BadSetting("scope.type", "set the name of a work item type, such as Bug")
 	case s.Area != "" && outside(s.Area):
 		return nil, c.env.BadSetting("scope.area", `an area path begins with the project: %s\Team`, s.Project)
 	case slices.ContainsFunc(s.RestrictedAreas, outside):
@@ -192,6 +195,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	if err := validateCondition(s.WIQL); err != nil {
 		return nil, c.env.BadSetting("scope.wiql", "%v", err)
 	}
+	s.WIQL = s.wiqlWithType()
 	o := &object{connection: c, scope: s}
 	cache.SetTTL(metadataTTL, c.env.Now, &o.roles, &o.metadata, &o.states)
 	o.states.Max = 2000

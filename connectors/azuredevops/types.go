@@ -42,7 +42,7 @@ func (o *object) loadRoles(ctx context.Context) (typeRoles, error) {
 		case "Microsoft.HiddenCategory", "Microsoft.TestCaseCategory", "Microsoft.TestPlanCategory", "Microsoft.TestSuiteCategory",
 			"Microsoft.SharedStepCategory", "Microsoft.SharedParameterCategory", "Microsoft.CodeReviewRequestCategory",
 			"Microsoft.CodeReviewResponseCategory", "Microsoft.FeedbackRequestCategory", "Microsoft.FeedbackResponseCategory":
-			roles.excluded = lists.SortedSet(append(roles.excluded, names...))
+			roles.excluded = lists.SortedSet(append(roles.excluded, o.scope.withoutOwnType(names)...))
 		}
 	}
 	return roles, nil
