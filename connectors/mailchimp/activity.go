@@ -24,7 +24,7 @@ type activity struct {
 	// Reports name a recipient only by the hash of the address. people translates that to the key without a
 	// call for each one, and is brought up to date from the position next.
 	mu     sync.Mutex
-	people map[string]string
+	people map[string]person
 	next   position
 }
 
@@ -43,10 +43,14 @@ func (o *activity) Discover(context.Context) (connectors.Schema, error) {
 		f.Target = target
 		return f
 	}
-	return schema.Table{
+	fields := schema.Table{
 		ref("campaign", objectCampaign), ref("contact", objectMember),
 		readOnly("status", "", connectors.FieldEnum, "sent", "opened", "clicked", "bounced"),
-	}.Schema(), nil
+	}
+	if o.leads {
+		fields = append(fields, ref(fieldLead, objectMember))
+	}
+	return fields.Schema(), nil
 }
 
 // report has the counts of a campaign that change when the status of a recipient does.
@@ -161,8 +165,8 @@ func (o *activity) items(ctx context.Context, campaign string, recipients []reci
 	}
 	var items []connectors.Item
 	for _, r := range recipients {
-		if contact, ok := o.people[r.EmailID]; ok {
-			rec := activityRecord(campaign, contact, r)
+		if p, ok := o.people[r.EmailID]; ok {
+			rec := o.withLead(activityRecord(campaign, p.key, r), p)
 			items = append(items, connectors.Item{Key: rec.Key, Record: &rec})
 		}
 	}
@@ -171,15 +175,23 @@ func (o *activity) items(ctx context.Context, campaign string, recipients []reci
 
 // updatePeople reads the members that changed since its last call. The caller holds o.mu.
 func (o *activity) updatePeople(ctx context.Context) error {
+	fields := []string{"id", "contact_id", "last_changed"}
+	if o.leads {
+		fields = append(fields, "tags", "tags_count")
+	}
 	for at, more := o.next, true; more; {
 		var page []member
 		var err error
-		page, more, err = o.listMembers(ctx, &at, "", []string{"id", "contact_id", "last_changed"}, maxCount-1)
+		page, more, err = o.listMembers(ctx, &at, "", fields, maxCount-1)
 		if err != nil {
 			return err
 		}
 		for _, doc := range page {
-			o.people[doc.text("id")] = doc.key()
+			p, err := o.personOf(ctx, doc)
+			if err != nil {
+				return err
+			}
+			o.people[doc.text("id")] = p
 		}
 		if o.next = at; !more {
 			o.next = at.nextPass()
@@ -210,7 +222,8 @@ func (o *activity) Read(ctx context.Context, keys []connectors.Key, sel connecto
 		case r.ListID != o.id:
 			return connectors.Record{}, o.notFound(op)
 		}
-		return activityRecord(campaign, doc.key(), r), nil
+		p, err := o.personOf(ctx, doc)
+		return o.withLead(activityRecord(campaign, p.key, r), p), err
 	})
 }
 

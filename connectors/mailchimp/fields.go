@@ -125,7 +125,7 @@ func (m *members) loadFields(ctx context.Context) (schema.Table, error) {
 	if err != nil {
 		return nil, m.explainMissing(col.op, err)
 	}
-	table := builtinFields()
+	table := append(builtinFields(), m.leadFields()...)
 	for _, f := range defined {
 		table = append(table, f.field())
 	}

@@ -47,6 +47,7 @@ type Options struct {
 // Scope selects the records of an object.
 type Scope struct {
 	Audience string `yaml:"audience,required" doc:"id of the audience, such as 027c349075"`
+	Leads    bool   `yaml:"leads" doc:"for a pact with the record type lead: the tags Lead: new, Lead: working, Lead: disqualified and Lead: converted form a member's field lead_status, and the activity of a lead has the field lead instead of contact; default false"`
 }
 
 // Object types.
@@ -143,7 +144,8 @@ func (c *connection) Check(ctx context.Context) error {
 
 // Object implements connectors.Connection.
 func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, error) {
-	a := audience{c, connectors.Settings[Scope](cfg.Scope).Audience}
+	scope := connectors.Settings[Scope](cfg.Scope)
+	a := audience{c, scope.Audience, scope.Leads}
 	if !idSyntax.MatchString(a.id) {
 		return nil, c.env.BadSetting("scope.audience", "want the id of an audience, such as 027c349075; Mailchimp shows it in the audience's settings")
 	}
@@ -155,7 +157,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	case objectCampaign:
 		return &campaigns{a}, nil
 	case objectActivity:
-		return &activity{audience: a, people: map[string]string{}}, nil
+		return &activity{audience: a, people: map[string]person{}}, nil
 	}
 	return nil, c.env.BadSetting("object", "want member, campaign or activity, got %q", cfg.Type)
 }
@@ -163,7 +165,8 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 // audience is the common part of the objects. The API calls an audience a list.
 type audience struct {
 	*connection
-	id string
+	id    string
+	leads bool // see Scope.Leads
 }
 
 // Check implements connectors.Checker.

@@ -170,7 +170,8 @@ func (a audience) allTags(ctx context.Context, doc member) ([]string, error) {
 
 func (m *members) record(table schema.Table, doc member, tags []string, sel connectors.Selection) (connectors.Record, error) {
 	doc = maps.Clone(doc)
-	doc[fieldTags] = lists.Map(tags, func(tag string) any { return tag })
+	doc[fieldTags] = lists.Map(lists.Without(tags, m.isLeadTag), func(tag string) any { return tag })
+	doc[fieldLeadStatus] = m.leadStatusOf(tags...)
 	fields, err := table.Read(m.env.Name, doc, sel)
 	webID, _ := doc["web_id"].(json.Number)
 	return connectors.Record{

@@ -83,7 +83,8 @@ func (m *members) prepare(ctx context.Context, w connectors.Write) (c change, er
 		}
 	}
 	delete(c.body, fieldTags)
-	return c, nil
+	err = m.moveLeadStatusToTags(w.Kind, &c)
+	return c, err
 }
 
 // save sends a member and returns it as stored. The record is nil if the response is not enough
@@ -153,7 +154,9 @@ func (m *members) update(ctx context.Context, w connectors.Write) (*connectors.R
 		return rec, nil
 	}
 	return nil, httpx.Amend(m.changeTags(ctx, key, c.tags, w.Quiet), func(e *connectors.Error) {
-		switch {
+		switch _, setsLead := w.Fields[fieldLeadStatus]; {
+		case e.Class == connectors.ClassInvalid && setsLead && !c.replacesTags && len(w.Deltas) == 0:
+			e.Field = fieldLeadStatus
 		case e.Class == connectors.ClassInvalid:
 			e.Field = fieldTags
 		case len(c.body) > 0: // the other fields are written
@@ -185,7 +188,7 @@ func (m *members) tagsBesides(ctx context.Context, key string, keep []string) ([
 	}
 	tags, err := m.allTags(ctx, doc)
 	return slices.DeleteFunc(tags, func(tag string) bool {
-		return slices.ContainsFunc(keep, func(kept string) bool { return strings.EqualFold(kept, tag) })
+		return m.isLeadTag(tag) || slices.ContainsFunc(keep, func(kept string) bool { return strings.EqualFold(kept, tag) })
 	}), err
 }
 
