@@ -16,6 +16,9 @@ const maxCachedNoteLists = 500
 
 const memberResolution = "resolution"
 
+// noResolutions is the value of Scope.Resolutions with which a resolution is no comment.
+const noResolutions = "none"
+
 type note struct {
 	id, body      string
 	added, edited time.Time
@@ -136,7 +139,7 @@ func (o *object) withResolution(comments []connectors.Entry, d document) []conne
 		Key: memberResolution, At: timeOf(child(r, "submitted_on")), Author: o.self.user(child(r, "submitted_by")),
 		Body: o.linkImages(text(r, "content")), Format: connectors.FormatHTML,
 	}
-	if o.module != requests || e.Body == "" || e.Author.ID == "" || e.Author.Self {
+	if o.module != requests || o.scope.Resolutions == noResolutions || e.Body == "" || e.Author.ID == "" || e.Author.Self {
 		return comments
 	}
 	comments = append(comments, e)

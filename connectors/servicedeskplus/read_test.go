@@ -44,5 +44,8 @@ func TestResolutionIsAComment(t *testing.T) {
 		if c := rec.Comments(); len(c) != 1 || c[0].Body != "Rebooted." || c[0].Internal || c[0].Author.Name != s.People().User().Name {
 			t.Errorf("the comments are %+v", c)
 		}
+		if rec := mustRead(t, openObject(t, s.env, requests, Scope{Resolutions: noResolutions}), key); len(rec.Comments()) > 0 {
+			t.Errorf("with resolutions: none, the comments are %+v", rec.Comments())
+		}
 	}
 }

@@ -69,6 +69,7 @@ type Scope struct {
 	Template         string            `yaml:"template" doc:"sync only the records of this template; new records get it"`
 	CorrelationField string            `yaml:"correlation_field" doc:"API name of a single-line additional field in which Entente marks the records that it creates"`
 	LinkField        string            `yaml:"link_field" doc:"API name of a single-line additional field that shows the partner's ticket; default: an internal note"`
+	Resolutions      string            `yaml:"resolutions" enum:"comment,none" doc:"comment reads a request's resolution as a public comment, which is then sent like any other; none does not; default comment"`
 	OnClose          map[string]string `yaml:"on_close" doc:"values for the empty fields that a closing rule demands when Entente changes the status"`
 }
 
@@ -232,6 +233,8 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	switch {
 	case o.module == nil:
 		return nil, c.env.BadSetting("object", "want request, problem or change, got %q", cfg.Type)
+	case scope.Resolutions != "" && scope.Resolutions != "comment" && scope.Resolutions != noResolutions:
+		return nil, c.env.BadSetting("scope.resolutions", "want comment or none, got %q", scope.Resolutions)
 	case scope.CorrelationField != "" && !fieldNameSyntax.MatchString(scope.CorrelationField):
 		return nil, c.env.BadSetting("scope.correlation_field", "want the field's API name, such as udf_char1")
 	case scope.LinkField != "" && (!fieldNameSyntax.MatchString(scope.LinkField) || scope.LinkField == scope.CorrelationField):

@@ -252,7 +252,7 @@ func (o *object) record(t *table, s *stored, sel connectors.Selection, users dir
 	}
 
 	comments := o.linkImages(commentsOf(s, users))
-	if t.isIncident() && sel.HasCollection(connectors.Comments) {
+	if o.resolutions && t.isIncident() && sel.HasCollection(connectors.Comments) {
 		comments = withResolutions(comments, s, users)
 	}
 	rec.SetEntries(connectors.Comments, comments)

@@ -77,6 +77,14 @@ func TestCloseNotesAreAComment(t *testing.T) {
 	}
 }
 
+func TestCloseNotesCanBeLeftOut(t *testing.T) {
+	f := newFixture(t)
+	key := f.insert("incident", row{"state": "6", "close_code": "Solution provided", "close_notes": "Rebooted."})
+	if rec := f.readComments(f.open(Scope{Table: "incident", Resolutions: None}), key); len(rec.Comments()) > 0 {
+		t.Errorf("the comments are %+v", rec.Comments())
+	}
+}
+
 func TestCloseNotesWithoutAuditRows(t *testing.T) {
 	f := newFixture(t)
 	resolved := row{"state": "6", "close_code": "Solution provided", "close_notes": "Rebooted."}

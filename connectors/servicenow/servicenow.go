@@ -58,6 +58,7 @@ type Scope struct {
 	Query            string `yaml:"query" doc:"encoded query that narrows the table, without ^NQ, ORDERBY and javascript:"`
 	History          string `yaml:"history" enum:"audit,none" doc:"audit reads edit times and authors from sys_audit; none is for a table that is not audited; default audit"`
 	Deletions        string `yaml:"deletions" enum:"audit,none" doc:"audit reads deletions from sys_audit_delete; default audit"`
+	Resolutions      string `yaml:"resolutions" enum:"comment,none" doc:"comment reads an incident's close notes as a public comment, which is then sent like any other; none does not; default comment"`
 	CorrelationField string `yaml:"correlation_field" doc:"text field that marks the records that Entente creates, or none; default correlation_id"`
 	RestrictedField  string `yaml:"restricted_field" doc:"true/false field that marks a record as restricted, such as u_confidential"`
 }
@@ -147,6 +148,7 @@ type object struct {
 	filter           filter
 	history          bool
 	deletions        bool
+	resolutions      bool
 	correlationField string
 	restrictedField  string
 
@@ -165,6 +167,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	o := &object{
 		connection: c, name: scope.Table, history: scope.History != None, deletions: scope.Deletions != None,
 		correlationField: cmp.Or(scope.CorrelationField, fieldCorrelationID), restrictedField: scope.RestrictedField,
+		resolutions: scope.Resolutions != None,
 	}
 	cache.SetTTL(metadataTTL, c.env.Now, &o.definition, &o.targets)
 	o.recent.Max = maxSnapshots
@@ -174,6 +177,8 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 		return nil, c.env.BadSetting("object", "want record, got %q; name the table in scope.table", cfg.Type)
 	case !identifier.MatchString(o.name):
 		return nil, c.env.BadSetting("scope.table", "want the name of a table, such as incident, got %q", o.name)
+	case scope.Resolutions != "" && scope.Resolutions != "comment" && scope.Resolutions != None:
+		return nil, c.env.BadSetting("scope.resolutions", "want comment or none, got %q", scope.Resolutions)
 	case !isSource(scope.History):
 		return nil, c.env.BadSetting("scope.history", "want audit or none, got %q", scope.History)
 	case !isSource(scope.Deletions):
