@@ -151,12 +151,15 @@ func (set *Systems) activeBindings() (all []*binding.Binding) {
 	return all
 }
 
+// viewKeys has the keys of a scope that, like a query, only choose what a binding sees of the same records.
+var viewKeys = []string{"leads", "resolutions", "type"}
+
 // hasSameKeys reports whether a local key means the same record in two bindings of one object. Two files or
 // tables, for example, may use the same keys for different records.
 func hasSameKeys(a, b *binding.Header) bool {
 	place := func(h *binding.Header) map[string]string {
 		scope := maps.Clone(h.Scope())
-		maps.DeleteFunc(scope, func(key, _ string) bool { return binding.IsQueryKey(key) })
+		maps.DeleteFunc(scope, func(key, _ string) bool { return binding.IsQueryKey(key) || slices.Contains(viewKeys, key) })
 		return scope
 	}
 	return a.Connection() == b.Connection() && maps.Equal(place(a), place(b))
