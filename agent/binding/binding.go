@@ -220,6 +220,11 @@ func (b *Binding) Debounce(f crdt.Field) time.Duration {
 // SharesNumber reports whether the other members may see each record's number and URL.
 func (b *Binding) SharesNumber() bool { return b.keys.ShareNumber }
 
+// HidesRequester reports whether the name of a ticket's requester stays behind when the ticket's number is shared.
+func (b *Binding) HidesRequester() bool {
+	return b.keys.ShareRequester != nil && !*b.keys.ShareRequester
+}
+
 // Manual reports whether a local record is shared only when an operator names it.
 func (b *Binding) Manual() bool { return b.keys.Manual }
 

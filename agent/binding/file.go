@@ -37,6 +37,8 @@ type file struct {
 	Tables        yamlfile.Node          `yaml:"tables" as:"tables" doc:"lookup tables and lists, which every expression can read as tables.NAME"`
 	Tests         yamlfile.Node          `yaml:"tests" as:"tests" doc:"test cases for entente config test"`
 
+	ShareRequester *bool `yaml:"share_requester" doc:"false keeps share_number from sharing the name of a ticket's requester; default true"`
+
 	Create     *bool             `yaml:"create" doc:"false makes the binding link-only: it links records by their natural key, but never creates one in this system; default true"`
 	References map[string]string `yaml:"references" doc:"for each record type that this binding refers to, the name of the system that has those records; default: the one whose binding has the same pact and connection"`
 

@@ -160,6 +160,8 @@ type System struct {
 	ChildrenFollow bool
 	// ShareNumber is true if the agent publishes the number and URL of every linked record.
 	ShareNumber bool
+	// HideRequester is true if a ticket's number is published without the name of its requester.
+	HideRequester bool
 	// IntroField is the field of the pact that begins with a [wording.Intro] in a new copy, or "".
 	IntroField crdt.Field
 	// NotesEdits is true if a user whose change is held gets a note in the ticket.

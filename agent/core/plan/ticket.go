@@ -53,7 +53,7 @@ func requesterOf(p *Planner) wording.Author {
 		who = p.Rec.CreatedBy
 	}
 	switch b, hasIntros := p.Sys.Binding.(model.IntroBinding); {
-	case !sendsComments, who.Automation:
+	case !sendsComments, p.Sys.HideRequester, who.Automation:
 	case !who.Self:
 		return wording.Author{Name: who.Name, Customer: who.Customer}
 	case hasIntros && len(p.Origin.Links) > 0 && p.ID == p.LocalID():
