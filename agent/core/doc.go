@@ -7,6 +7,8 @@
 // Within agent, it may import store/..., effect, entries, erasure, event, feed, intents, lifecycle, links, model, operator,
 // pipeline, plan, refs, reports, scan, stages, transfers, txn and waits.
 //
+// Each term is defined once: in docs/glossary.md if several packages use it, and otherwise in the comment of its package or type.
+//
 // # The driver's contract
 //
 // The driver must:

@@ -21,9 +21,7 @@ import (
 // This file handles event.Opened, the first event after the agent has started or has reloaded its configuration. In both cases
 // the results of earlier calls to the systems will not arrive anymore, so those calls are recovered.
 //
-// The seed is the agent's secret, from which it derives record IDs and the key of its link registers. Users know it as the
-// recovery key. The handshake is the first exchange with the hub for a pact, in which the agent learns the feed's head. An early
-// write is a write to a table that was started before its step was committed; see early.go.
+// Users know the seed as the recovery key. early.go explains early writes.
 
 // handleOpened handles the start of the agent, or a reload of its configuration. It adopts the configuration, and recovers the
 // work that was in flight.

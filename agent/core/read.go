@@ -23,9 +23,7 @@ import (
 // names a changed record, and usually just queues a read. handleObserved and handleReadFailed pass the result of that read to
 // package pipeline.
 //
-// A listing is a system's answer to a poll: pages of the records that have changed since a cursor. A revision is the system's own
-// version number of a record. A tombstone here is the stored note that a listing has reported a local key as deleted. The backlog
-// is the work queue's low-priority lane for bulk loads.
+// A tombstone here is the stored note that a listing has reported a local key as deleted.
 
 // tableSweepDelay puts off the sweep that follows an expired cursor in a table. By then, event.Vanished has reported the deleted
 // rows. An earlier sweep would hold those rows as missing.

@@ -23,7 +23,7 @@ import (
 // update, or a shared record to create. The queue has two lanes: the live lane for current changes, and the backlog for bulk work
 // such as a first listing. A system's capacity limits its calls in flight.
 //
-// A job is a scan that syncs records: a backfill, a resync or a rebind. A transfer reads or fetches the content of an attachment.
+// A transfer reads or fetches the content of an attachment.
 
 // schedule starts the due work of the systems that ev concerns, and of the systems whose queues the step has changed. It skips
 // paused systems.

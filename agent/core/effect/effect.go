@@ -13,9 +13,6 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A scan walks all records of a system, as for a backfill or a sweep. A listing is a system's answer to a poll, with the records
-// that have changed.
-
 // Effect is an action that the driver performs after the event's transaction has committed. A Read
 // may start earlier. The effects of one Step are independent and may run concurrently.
 type Effect interface {

@@ -13,9 +13,6 @@ import (
 // This file handles a change of the agent's account, as from an administrator's personal token to a service account. A connector
 // recognizes only the present account's entries as the agent's. After a change, what the agent wrote earlier therefore looks like a
 // user's comments: its notes, and the comments that only carry a file. Those have no entry links, and must not be shared.
-//
-// Terms: Author.Self is true for an entry of the present account. An earlier sync is a sync that was removed, and whose links the
-// agent has kept for its successor.
 
 // accountOf identifies the author of an entry.
 func accountOf(c *connectors.Entry) string { return cmp.Or(c.Author.ID, c.Author.Name) }

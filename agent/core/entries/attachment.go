@@ -24,9 +24,7 @@ import (
 // (effect.FetchAttachment) before its copy is written. The rest of the record keeps syncing meanwhile, except that a comment may
 // wait for its own files, and a change of status may wait for that comment.
 //
-// Terms: c is a local file as it was just read, and e is a shared entry. An entry link pairs the two. Besides the hash, a file's
-// sum has ListedBytes and ListedDigest, the size and the digest that the system itself first reported. The step's budget limits
-// what one transaction writes to the store, and the remaining work is left to a later step.
+// Besides the hash, a file's sum has ListedBytes and ListedDigest, the size and the digest that the system itself first reported.
 
 // fillFileSums sets the stored SHA-256 and actual size on local attachments that were read before.
 func fillFileSums(p *Planner, observed []connectors.Entry) {

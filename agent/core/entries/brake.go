@@ -13,8 +13,7 @@ import (
 //
 // The file also moves the holds of entries when their record gets a new local key.
 //
-// Terms: child is the ID of a shared entry. A merge is a user's merge of two tickets, which moves the entries of one ticket to the
-// other. The step's budget limits what one transaction writes to the store, and the remaining work is left to a later step.
+// A merge here is a user's merge of two tickets, which moves the entries of one ticket to the other.
 
 // isAfterLink reports whether atMillis, on the agent's clock, is after the record was linked. The time of the link is the stamp of
 // its link register. Stamps follow the hub's clock, and subtracting AheadMillis converts to that clock.

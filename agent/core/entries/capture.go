@@ -22,14 +22,7 @@ import (
 // This file finds the comments, worklogs and files that users have added to a linked record, and shares them. It starts at
 // [Capture]. Changes and deletes of entries that are linked already are in edit.go.
 //
-// Throughout, c is a local entry as it was just read, e is a shared entry, and child is the ID of a shared entry. An entry link
-// connects c with e. A linked local entry is either the original, which was added in this system, or a copy that the agent wrote.
 // The main risk is to mistake a copy without a link for a new entry, and so to send a comment back to its author.
-//
-// Terms: Author.Self is true for an entry of the agent's account. To withdraw an entry is to delete it in the pact, so that the
-// other systems remove their copies. The step's budget limits what one transaction writes to the store, and the remaining work is
-// left to a later step. An earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its
-// successor.
 
 // collectionCtx holds one child collection of a freshly read record, with its entry links.
 type collectionCtx struct {

@@ -14,12 +14,6 @@ import (
 // This file compares a record's comments, worklogs and files with the pact for "entente verify", and gives a reason for each
 // difference. It starts at [Compare]. A local entry is an original if it was added in this system, and a copy if the agent wrote
 // it.
-//
-// Terms: an entry link pairs a local entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read,
-// and its SharedDigest is a hash of the shared content that the local entry stands for. The link is Gone if the local entry was
-// deleted. A copy is superseded if the agent could not edit it, and has added the new text as a further comment. A copy exposes
-// content if it still shows what its author has deleted or edited out. A collection is in p.Rec.Partial if the read may lack some
-// of its entries, and also in PublicOnly if it can lack only internal entries.
 
 const hiddenEntries = "the system does not return all entries to Entente's account"
 

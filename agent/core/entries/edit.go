@@ -22,13 +22,6 @@ import (
 // Only the original of an entry can change it. For example, if a comment was written in Jira, an edit in Jira updates the copy in
 // ServiceNow. An edit of the copy is not synced, and gets a quiet hold. An original that is deleted or made internal is
 // withdrawn, which makes the other systems remove their copies.
-//
-// Terms: c is a local entry as it was just read, and e is its shared entry. An entry link pairs a local entry with a shared entry.
-// Its ObservedDigest is a hash of the local entry at the last read, and its SharedDigest is a hash of the shared content that the
-// local entry stands for. A link has MissingMillis once a complete read has lacked the entry, and is Gone once the entry counts as
-// deleted. An entry may have two holds: the hold under the field "" concerns the writes of its copy, and the hold under the
-// collection's field concerns a local change. The step's budget limits what one transaction writes to the store, and the remaining
-// work is left to a later step.
 
 // isLocalOriginal reports whether the linked local entry is the original of its child record, as
 // opposed to a copy.

@@ -9,6 +9,18 @@
 // the changes from other systems. A record may have thousands of entries, so Capture and Reconcile stop when the step has used up
 // its budget for writes to the store, and queue the record again.
 //
+// In the rules, c is a local entry as it was just read, e is a shared entry, child is the ID of a shared entry, and in is the
+// intent of a write. Author.Self is true for an entry of the agent's account. The Mark of a write is the key of the entry that was
+// newest before the write, and not the glossary's mark. Package plan describes the clocks.
+//
+// An entry may have two holds. The hold under the field "" concerns the writes of its copy, and the hold under the collection's
+// field concerns a local change.
+//
+// A former copy is a copy that an earlier sync has added. A copy is superseded if the agent could not edit it, and has added the
+// new text as a further comment. A copy exposes content if it still shows what its author has deleted or edited out. To redact is
+// to black out content with the system's own function for that, which some systems allow in place of an update. An overflow is a
+// file that the agent attaches because a text is too long for the system.
+//
 // Within agent, it may import keys/..., store/shadow, store/verified, effect, event, model, plan and wording.
 package entries
 
@@ -43,8 +55,7 @@ import (
 // A record's cutoff names the entries that another tool had synced before an operator paired the record, which means linking it
 // with an existing copy. Those entries are not synced again.
 //
-// An earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its successor. A help desk
-// is a system in which customers write to a company.
+// A help desk is a system in which customers write to a company.
 
 // roleCustomer is the role of an author who is a customer.
 const roleCustomer = "customer"

@@ -22,11 +22,6 @@ import (
 //
 // The file's name has a hash of its source, which is the field or the comment, and a hash of the text. An edit of the text
 // therefore withdraws the file and adds a new file.
-//
-// Terms: to withdraw a file is to delete it in the pact, so that the other systems remove their copies. An entry link pairs a local
-// entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read, and its SharedDigest is a hash of
-// the shared content that the local entry stands for. A linked record is paused while it is restricted, out of scope, or kept here
-// after another side's delete.
 
 // fullTextKey is the prefix of the local key of a long text's file. The file's name follows the prefix.
 const fullTextKey = "full-text:"

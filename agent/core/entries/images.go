@@ -12,9 +12,6 @@ import (
 
 // This file handles comments that show attached images, such as a screenshot. In some systems the text refers to an image by a
 // URL, which exists only once the image is attached there. A comment that was copied before its image is updated afterward.
-//
-// Terms: e is a shared comment. An entry link pairs it with its local copy. The link's SharedDigest is a hash of the shared content
-// that the copy stands for, and the agent updates the copy if that differs from the digest of e.
 
 // imageNames returns the names of the images that the text of e shows.
 func imageNames(rule model.CollectionRule, e *entry) []string {

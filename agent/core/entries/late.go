@@ -17,11 +17,6 @@ import (
 // duplicate, which must not be shared as a new comment, and which the agent deletes if it can.
 //
 // To recognize such entries, the store keeps each write that was given up for a while, as an unconfirmed write.
-//
-// Terms: c is a local entry as it was just read, and Author.Self is true if the agent's account has added it. An entry link pairs a
-// local entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read, and its SharedDigest is a hash
-// of the shared content that the local entry stands for. The Mark of a write is the key of the entry that was newest before the
-// write. It is not the glossary's mark.
 
 // unconfirmedAdds returns [plan.Intent.Adds] for all unconfirmed writes of the record.
 func unconfirmedAdds(p *Planner, collection connectors.Collection) (adds []*plan.Intent) {

@@ -20,11 +20,6 @@ import (
 //
 // Some systems add a header or a footer to every comment. If their comments have no correlation key either, a copy can be
 // recognized only by the text that it contains.
-//
-// Terms: c is a local entry as it was just read, and e is a shared entry. Author.Self is true for an entry of the agent's account.
-// An earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its successor. A former
-// copy is a copy that such a sync has added. p.ClockAhead is how far the system's clock is ahead of the agent's, and
-// p.Self.AheadMillis is how far the agent's clock is ahead of the hub's, on which stamps are based.
 
 // IsKeylessOwnComment reports whether c is a comment by the agent's account without a correlation
 // key.

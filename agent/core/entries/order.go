@@ -7,11 +7,6 @@ import (
 
 // This file keeps copied comments in their order when the system refuses a comment. A reply should not appear before the
 // question, but one comment that the system will never accept must not block the conversation for good.
-//
-// Terms: a refused comment has a hold, and the agent retries it by itself. The hold's Refusal has the state of those retries.
-// AlertMillis is set while the hold is still quiet and waits to alert, and Due is true if the retry is about to happen. An operator
-// may skip the comment, which discards it. An unconfirmed write is a write that the agent has given up, but that may still take
-// effect.
 
 // retryEarlierComments reports whether the comment e must wait for an earlier comment that the system has refused.
 //

@@ -19,9 +19,6 @@ import (
 // The agent treats that file as the copy of a shared entry, although no pact has such an entry: loadEntries derives it from the
 // text. When the text is edited or withdrawn, the derived entry counts as deleted, and the file is removed like the copy of any
 // deleted entry.
-//
-// Terms: an entry link pairs a local comment or file with the ID of its shared entry, which is called child. An internal entry is
-// visible only to staff.
 
 // The ID of an overflow's entry consists of overflowTag, a hash of its source (the field or the comment), and a hash of the text.
 const (

@@ -11,13 +11,6 @@ import (
 
 // This file repairs the entry links of a record that was restored from a backup, moved, or created anew. Its comments and files
 // may then be missing or have other keys, although no user has deleted or added them. It starts at [RelinkEntries].
-//
-// Terms: a local entry is an original if it was added in this system, and a copy if the agent wrote it. An entry link pairs a local
-// entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read, and its SharedDigest is a hash of
-// the shared content that the local entry stands for. A link has MissingMillis once a complete read has lacked the entry, and is
-// Gone once the entry counts as deleted. CreatedHere is true in the link of an original. A collection is in p.Rec.Partial if the
-// read may lack some of its entries. The step's budget limits what one transaction writes to the store, and the remaining work is
-// left to a later step.
 
 // maxEntryRelinks limits the entry links that one step changes, to keep the transaction small.
 const maxEntryRelinks = 512

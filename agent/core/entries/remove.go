@@ -24,11 +24,6 @@ import (
 // The agent tries the system's ways to remove the content in turn, such as a delete and then an update. The copy's hold records
 // that the first way was refused. If no way works, the agent publishes a report in the entry's crdt.HeldField. The author's agent
 // then opens a hold too; see [ReceiveCopyReport].
-//
-// Terms: e is a shared entry, and c is its local copy. A link's SharedDigest is a hash of the shared content that the copy stands
-// for. plan.TextEdit.Loss grades an edit: TextCut means that a passage, a number or an address was removed, and the higher
-// TextConcealed means that words were masked or a credential was removed. To redact is to black out words, which some systems allow
-// in place of an update. The agent retries a refused write by itself, and Refusal.Due is true when that retry is due.
 
 // rejectedPrefix starts the code of a hold for a write that the system rejected.
 const rejectedPrefix = "system."

@@ -18,10 +18,6 @@ import (
 // A file is loose (connectors.Entry.Loose) if the connector cannot tell which comment it belongs to. It may then belong to an
 // internal comment that the agent cannot see. Only maySendLoose decides whether a loose file is sent. Before that, the file waits
 // for up to model.FileWait, which gives its uploader the time to finish a comment.
-//
-// Terms: an unlinked file or comment is not paired with a shared entry yet. An internal comment is visible only to staff. A
-// record's requester is the person who has asked for help. A trial file is a file that the agent has attached to test the sync. The
-// step's budget limits what one transaction writes to the store, and the remaining work is left to a later step.
 
 // UnreadableBytes is stored as the size of a local file that the agent has failed to download. No comment waits for such a file.
 const UnreadableBytes = -1

@@ -22,13 +22,6 @@ import (
 // A withdrawal is two ops. The first op replaces the entry's content with blank content, so that no current register has the
 // text. The second op deletes the entry. The entry's author and time stay, because an agent that has lost its store recognizes a
 // copy by the line that names them.
-//
-// Terms: c is a local entry, and e is a shared entry. An entry link pairs a local entry with a shared entry. Its ObservedDigest is
-// a hash of the local entry at the last read, and its SharedDigest is a hash of the shared content that the local entry stands for.
-// The link is Gone if the local entry was deleted. To redact an entry is to remove its content with the system's own function for
-// that. An earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its successor. A
-// linked record is paused while it is restricted, out of scope, or kept here after another side's delete. The step's budget limits
-// what one transaction writes to the store, and the remaining work is left to a later step.
 
 // digestWithdrawn is the SharedDigest of an original that is no longer sent, and of a copy that was
 // overwritten with wording.Withdrawn. It equals no real digest.

@@ -19,18 +19,7 @@ import (
 // taken effect. [Reconcile] starts the next write. After the next read, [ConfirmWrite] links the new copy. [HoldRejectedEntry]
 // handles a write that the system has refused.
 //
-// Throughout, e is a shared entry, c is its local copy, and in is the intent of a write. A correction is a further comment with
-// the edited text, for a system that cannot edit the copy.
-//
-// Terms: an entry link pairs a local entry with a shared entry. Its ObservedDigest is a hash of the local entry at the last read,
-// and its SharedDigest is a hash of the shared content that the local entry stands for. A link has MissingMillis once a complete
-// read has lacked the entry, and is Gone once the entry counts as deleted. An entry may have two holds: the hold under the field ""
-// concerns the writes of its copy, and the hold under the collection's field concerns a local change. An unconfirmed write is a
-// write that the agent has given up, but that may still take effect. A write's deadline is the time until which the agent waits for
-// its effect to show. A linked record is paused while it is restricted, out of scope, or kept here after another side's delete. The
-// step's budget limits what one transaction writes to the store, and the remaining work is left to a later step.
-//
-// The Mark of an intent is the key of the entry that was newest before the write. It is not the glossary's mark.
+// A correction is a further comment with the edited text, for a system that cannot edit the copy.
 
 // Reconcile writes remote entries to a record's child collections, oldest first. It
 // starts at most one write. busy is true if it has started a write, or if a comment waits for its files.

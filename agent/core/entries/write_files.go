@@ -14,10 +14,6 @@ import (
 // A received file is fetched first, which means that its content is downloaded. The comment and its files are one write if the
 // system allows that. A file that cannot be part of that write goes first, so that the comment can show it. A file that is held, or
 // that cannot be fetched, is written by itself later.
-//
-// Terms: a value of the type entry is a shared comment or file, and its field child is its ID. An internal entry is visible only to
-// staff. An overflow is a file that the agent attaches because a text is too long for the system. An unconfirmed write is a write
-// that the agent has given up, but that may still take effect.
 
 // isCommentOf reports whether file was sent with comment. Both must come from the same site, so that no site can add a file to
 // another site's comment.

@@ -25,10 +25,8 @@ import (
 // is deleted, or until an operator decides to keep it. A task is the hold that asks the operator for that decision. A copy is
 // not shared or linked again unless it is released, for example because an operator shares it on purpose.
 //
-// Terms: an erasure removes a record's data from the hub and from every agent's store, as when a person asks to be forgotten.
-// An expiry is an erasure that nobody has asked for: it follows automatically, some time after a delete. The purge is the last
-// step of an erasure, and deletes what the store still has of the record. That includes the local keys of closed copies,
-// because a key may be personal data. A closed copy is then known only by the hash of its key.
+// The purge also deletes the local keys of closed copies, because a key may be personal data. A closed copy is then known only by
+// the hash of its key.
 
 type localCopy = agentv1.ErasedCopy
 

@@ -10,8 +10,8 @@
 //  5. [Purge] runs while the agent is stopped. It deletes the record's remaining rows in the store, and has the store's files
 //     rewritten.
 //
-// A copy is open until it is deleted or an operator keeps it. An agent's report is a register that tells the other sites whether
-// the agent has purged the record, and whether it has open copies.
+// A copy is open until it is deleted or an operator keeps it. It is not shared again unless it is released. An agent's report is a
+// register that tells the other sites whether the agent has purged the record, and whether it has open copies.
 //
 // The package owns the table Erasures.
 //

@@ -21,10 +21,6 @@ import (
 // erasure, an expiry asks nobody to give up a local copy.
 //
 // If the pact does not sync deletions, a record counts as deleted once it is gone from every system.
-//
-// Terms: to erase a record is to remove its data from the hub and from every agent's store. The purge is the last step of that,
-// and rewrites the store's files. A copy is a local record that was linked to the erased record. It is open while it still has
-// to be deleted, and is not shared again unless it is released.
 
 // minExpiryDays is the least number of days before a record expires, even if the pact keeps less history. It leaves the other
 // sites time to apply the delete.
@@ -132,7 +128,6 @@ func isExpiry(t *txn.Txn, tombstones []crdt.Register) bool {
 // still syncing stays open, because the delete has yet to be applied to it.
 func settleExpired(t *txn.Txn, c *localCopy, s shadow.State) error {
 	switch {
-	// A detached link is a link whose local record was deleted.
 	case s.IsDetached():
 		c.State, c.ClosedMillis, c.Released = uint32(model.CopyDeleted), t.Now, true
 	// A paused link is restricted, out of scope, or was kept when another site deleted the record.

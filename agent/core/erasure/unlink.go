@@ -22,9 +22,6 @@ import (
 // This file ends the links of an erased record. Each link is replaced by a copy, which remembers the local record until it is
 // deleted or an operator keeps it. Until then, the copy is open. The copies are also published in the link register, so that a
 // lost store can recover them.
-//
-// Terms: a released copy may be shared again. The purge is the last step of an erasure, and deletes what the store still has of
-// the record. An expiry is the automatic erasure of a record that was deleted long ago.
 
 // systemsOf returns the systems for which the store may have rows of a record. Systems without a binding count too, because
 // their rows stay in the store. It returns nil for an entry.

@@ -12,9 +12,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A listing is a system's answer to a poll: pages of the records that have changed since a cursor. A revision is the system's own
-// version number of a record. A scan walks all records of a system, as for a backfill or a sweep. A call backs off if it has
-// failed and waits for its retry.
+// A call backs off if it has failed and waits for its retry.
 
 // Event is an input of Step. Every event carries the driver's clock in Unix milliseconds. The clock
 // may go backward, which costs precision but loses no data. The caller must not modify an event

@@ -29,11 +29,8 @@ import (
 // records. It then scans the local feed, makes every record due, and visits the due records. noteForDisclosure makes a record due
 // again.
 //
-// Terms: A later member is a site that joined after this site. Keyring.Joins returns the pact versions in which this site (own)
-// and the newest member (last) joined. An op predates a member if it is sealed with a key from before that member joined. A view
-// of a pact is the pact as seen from one record type, which is p.Record. A register of another type belongs to an entry, such as a
-// comment. The lifecycle register says whether a record is live or deleted. The step's budget limits how much one transaction
-// writes.
+// Keyring.Joins returns the pact versions in which this site (own) and the newest member (last) joined. An op predates a member if
+// it is sealed with a key from before that member joined.
 
 const (
 	// maxRecordsPerStep limits the due records that one step visits.

@@ -5,6 +5,9 @@
 //
 // The state of that protocol is in the local feed, the outbox and the agent's identity.
 //
+// A batch in this package is one delivery of the feed, and not a signed batch. In the view of a pact for the record type p.Record,
+// a register of another type belongs to an entry, such as a comment.
+//
 // Within agent, it may import keys/..., store/..., effect, entries, erasure, event, fields, intents, links, model, pipeline,
 // plan, record, refs, reports, scan, stages, txn and waits.
 //

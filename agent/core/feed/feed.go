@@ -32,14 +32,10 @@ import (
 // (receiveRegister). processRegister then decides which work the register causes. For example, a partner's new priority for a
 // ticket queues that ticket in each system whose shadow has an older version.
 //
-// The feed also returns this agent's own ops, which are called echoes here. A follower is an additional local record that
-// receives only the status and some comments of a shared record.
+// The feed also returns this agent's own ops, which are called echoes here.
 //
-// Other terms: A batch here is one delivery of the feed, and not a signed batch. A view of a pact is the pact as seen from one
-// record type, which is p.Record. A register of another type belongs to an entry, such as a comment. A reserved field belongs to
-// the protocol, like the lifecycle register, which says whether a record is live or deleted. An erasure removes a record's data
-// for good. A merge register names the record that a duplicate was merged into. To offer a record is to have this step either
-// start its write or queue it.
+// A merge register names the record that a duplicate was merged into. To offer a record is to have this step either start its write
+// or queue it.
 
 // HandleFeedBatch stores a batch's registers in the local feed, enqueues the affected records, and
 // advances the feed cursor.
@@ -500,7 +496,6 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 // refused to create the record, a changed register makes the agent try again.
 //
 // A paused link (restricted, out of scope or deleted elsewhere) is enqueued only for its lifecycle, and for a possible redaction.
-// A detached link is a link whose local record was deleted.
 func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) error {
 	key := r.Op.Key
 	sh, err := t.LoadShadow(system, key.Record)

@@ -20,10 +20,7 @@ import (
 // first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
 // hub, are detected in the feed.
 //
-// Terms: A forgotten op is an op of this agent that the store does not know. An op's author includes the incarnation, and each
-// author numbers its ops in sequence. To reissue an op is to emit its value again under a new ID. A share is one author's register
-// of a counter, and a delta is a change of that share. RestoreHead is the offset up to which records of the feed may exist in a
-// system although the store has no link for them.
+// A forgotten op is an op of this agent that the store does not know. To reissue an op is to emit its value again under a new ID.
 
 // HandleHandshake starts a session for one pact, and requests that the outbox be sent from its first op. It detects three unusual
 // situations. If the hub has ops of this agent that the store lacks, either the store is stale, or another copy of the agent has

@@ -20,8 +20,7 @@ import (
 //
 // A key is withheld if this site will never get it, because the site joined the pact after the key was replaced.
 //
-// A view of a pact is the pact as seen from one record type, which is p.Record. A register of another type belongs to an entry,
-// such as a comment. A value key opens one single value, and is how a site gets the values whose ordinary key is withheld.
+// A value key opens one single value, and is how a site gets the values whose ordinary key is withheld.
 
 // KeyGrace is how long a key may normally take to arrive. A longer wait is reported.
 const KeyGrace = 30 * time.Second

@@ -16,7 +16,7 @@ import (
 // no limit. Once the agent has dropped an op of a site, it also drops smaller ops of that site that would still fit. Otherwise a
 // ticket could be created without its long description. The dropping lasts until the feed is read from the start again.
 //
-// A batch here is one delivery of the feed. A site's DroppingAt is the limit at which the dropping began, or 0.
+// A site's DroppingAt is the limit at which the dropping began, or 0.
 
 // receiveWithinLimit stores the registers of a batch, except those beyond their site's limit.
 func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *localfeed.Feed) error {

@@ -30,11 +30,10 @@ import (
 // the outbox until the feed covers it, which means that the feed has delivered the op or a version that replaces it. A refused op
 // is dropped from the outbox. The agent then reissues its value as a new op, or holds the edit for an operator.
 //
-// Terms: An entry here is an op in the outbox. The clock correction, AheadMillis, is subtracted from the agent's clock for stamps,
-// because the hub refuses a stamp in its future ("stamp.future"). The hub also refuses a stamp that is not above the op's base
+// An entry here is an op in the outbox. The clock correction, AheadMillis, is subtracted from the agent's clock for stamps, because
+// the hub refuses a stamp in its future ("stamp.future"). The hub also refuses a stamp that is not above the op's base
 // ("stamp.base"), an ID that another op has ("seq.reused"), and an op of an incarnation that a newer one has replaced
-// ("author.superseded"). A reserved field belongs to the protocol, like the lifecycle register, which says whether a record is
-// live or deleted.
+// ("author.superseded").
 
 // calibrateClock lowers the stored clock correction when the agent's clock is less far ahead of the
 // hub's than before. Otherwise edits would be backdated forever. hubMillis is the hub's clock, or 0

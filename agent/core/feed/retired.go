@@ -22,8 +22,8 @@ import (
 // The exception is a restored hub, to which members may still reseed such ops. An agent that did not see the removal happen
 // within one epoch may lack these ops. It accepts them for reseedGrace if their origin is in an earlier epoch.
 //
-// Two pact versions serve as cutoffs. CaughtUpVersion is the version under which the agent last reached the head in this epoch,
-// and applies to the ops of this epoch. ClosedVersion applies to reseeded ops too. A batch here is one delivery of the feed.
+// Two pact versions serve as cutoffs. CaughtUpVersion is the version under which the agent last reached the head in this epoch, and
+// applies to the ops of this epoch. ClosedVersion applies to reseeded ops too.
 
 // reseedGrace is how long after catching up in an epoch the agent accepts reseeded ops of removed keys.
 const reseedGrace = 7 * 24 * time.Hour

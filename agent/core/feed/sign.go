@@ -19,8 +19,7 @@ import (
 // whole batch at once, without calling receiveRegister for each op.
 //
 // An entry here is an op in the outbox. It is Applied if all of this agent's systems had its version when it was emitted. The
-// indexes let a local record find its shared record by natural key or by identifiers. A follower is an additional local record
-// that receives only the status and some comments of a shared record.
+// indexes let a local record find its shared record by natural key or by identifiers.
 
 // SignOps signs the ops that a step has emitted. It must be the step's last action before [txn.Txn.Finish].
 func SignOps(t *txn.Txn) error {

@@ -16,9 +16,7 @@ import (
 //
 // Value keys come only for the records that are still shared, so only such a record waits for them.
 //
-// Keyring.Joins returns the pact versions in which this site and the newest member joined, which are at most 1 for a founder. A
-// view of a pact is the pact as seen from one record type, which is p.Record. A reserved field belongs to the protocol, like the
-// lifecycle register, which says whether a record is live or deleted.
+// Keyring.Joins returns the pact versions in which this site and the newest member joined, which are at most 1 for a founder.
 
 // processForLaterMembers does the work that a stored register causes if any site has joined the pact after its founding. A site
 // that joined earlier may have to disclose the register's value key. A site that joined later may have received value keys, or

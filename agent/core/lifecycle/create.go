@@ -16,12 +16,6 @@ import (
 // This file creates the local copy of a shared record, such as the Jira issue for a partner's new ticket. It starts at
 // [SyncRemoteRecord]. Most of it makes sure that a record is not created twice: the system may have a copy already, or an earlier
 // create may have taken effect although its answer was lost. A create with such an unknown outcome is ambiguous.
-//
-// Terms: the lifecycle register, called life, says whether the shared record is live or deleted. It is sent last, so a record that
-// has it is complete. A listing is a poll's list of the records that have changed. A lookup searches the system for a create's
-// correlation key, and a keyless system has no such keys. A write's deadline is the time until which the agent waits for its effect
-// to show. A create with MayExist was never sent: it stands for a create that a restored store may have forgotten. The agent
-// retries a refused create by itself, and Refusal.Due is true when that retry is due.
 
 // CreateInput is what the rules for a create read: a shared record that has no local record in the system.
 type CreateInput struct {

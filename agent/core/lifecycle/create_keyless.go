@@ -15,11 +15,6 @@ import (
 // In a system without correlation keys, the result of a create is recognized by the agent's account and by its values. But that
 // account also creates the records of other pacts, and a partner chooses the values. So the agent needs more evidence before it
 // links a record that the gate (plan.Admit) would not let it share anyway. Throughout, p.Rec is the local record that was read.
-//
-// Terms: the gate decides whether a local record may be shared, for example by the binding's condition. A create with MayExist was
-// never sent: it stands for a create that a restored store may have forgotten. A linked record is exempt if it syncs without
-// meeting the condition, because the agent has created it or an operator has linked it. To upsert is to update an existing record
-// in place of a create.
 
 // These margins allow for an error in the estimate of a system's clock, and for systems that report only whole seconds.
 const (

@@ -13,9 +13,8 @@ import (
 // An open create is still waiting for its outcome. A late or unconfirmed create has timed out and was given up, but may still
 // take effect.
 //
-// Terms: the intent in is a create. A create with MayExist was never sent: it stands for a create that a restored store may have
-// forgotten. A record's initial values are the values that it was created with, as far as its history shows them. The argument
-// owner has the signs that the record belongs to another sync, or that an operator has unlinked it.
+// A record's initial values are the values that it was created with, as far as its history shows them. The argument owner has the
+// signs that the record belongs to another sync, or that an operator has unlinked it.
 
 // FindOwnCreate returns the open create that made an unlinked record, or nil. done is true if the record needs nothing else in
 // this step: it is a duplicate, is held, or is read again once the result of a create has arrived.

@@ -19,9 +19,7 @@ import (
 // A sibling is a system that syncs the same local records as another record type of the pact, as when one table has both leads
 // and contacts. An unsubscribe is the value of a consent field that says that the person has opted out.
 //
-// The gate (plan.Admit) decides whether a local record may be shared. A claim is the agent's own evidence for the gate, such as
-// that the record is linked or was selected. A null link is a link register that a system has cleared, because the record has left
-// its scope.
+// The gate (plan.Admit) decides whether a local record may be shared.
 
 // The endings of the message of a key.out_of_scope hold whose shared record is unsubscribed.
 const (

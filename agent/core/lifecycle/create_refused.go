@@ -24,10 +24,8 @@ import (
 // agent also leaves out whole kinds of fields, such as all people. It first leaves out one kind at a time, because some fields
 // can be set only by the create. This series of attempts is called a search, and agentv1.CreateSearch stores its progress.
 //
-// Terms: a stage here is one step of that search, and not one of the agent's five stages. A deferred field is a field that the
-// create leaves out. Its quiet hold with CodeDeferred is what keeps it out. A create with MayExist was only looked up, and not
-// sent. An attempt has bounced if the whole system was down. The agent retries a refused create by itself, and Refusal.Due is true
-// when that retry is due.
+// A stage here is one step of that search, and not one of the agent's five stages. A deferred field is a field that the create
+// leaves out, because the field has a quiet hold with CodeDeferred. An attempt has bounced if the whole system was down.
 
 // fieldKinds is a set of kinds of fields.
 type fieldKinds uint8

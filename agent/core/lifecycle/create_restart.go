@@ -10,11 +10,6 @@ import (
 // This file avoids a second copy of a record after a restart of the agent. The store may have been restored from a backup, and
 // may have forgotten a create that an earlier run has sent. The agent therefore looks for a copy before it creates a record that
 // was shared before the start.
-//
-// Terms: the lifecycle register, called life, says that the record is live, and its stamp and origin say when it was shared. A
-// lookup searches the system for a create's correlation key. MaxStaleness is how long the system's search may lag behind a write.
-// p.Feed.RestartMillis is when this run of the agent started, or 0 in its first run, and p.Feed.FirstHead is the feed's head at
-// that start. Adding p.Self.AheadMillis converts a stamp to the agent's clock.
 
 // createOrLookUp starts a create, the intent in. If the store may have lost the intent of an earlier create, it looks for the copy
 // first. life is the record's lifecycle register.

@@ -21,12 +21,6 @@ import (
 //
 // The argument life is the record's lifecycle register, or the version of that register, which a hold refers to. A rival is
 // another shared record with the same natural key.
-//
-// Terms: an earlier sync is a sync that was removed, and whose links, the former links, the agent has kept for its successor.
-// p.Shared.Former is the state of this record's former link. The first listing is the first pass over the system's existing
-// records, and p.Shared.Scanned is true once they are read. The gate decides whether a local record may be shared. A detached
-// record is a linked record that is deleted here, and a paused record is linked but not synced, for example because it is out of
-// scope.
 
 // OtherAgent returns a message for the operator if the record id must not be linked, because another agent of this site uses the
 // same system name. Both agents would write the same link registers, which are named after the system. Otherwise it returns "".

@@ -15,12 +15,6 @@ import (
 
 // This file handles a linked record that was deleted in its own system, and a deleted record that comes back, for example from a
 // recycle bin. It starts at [CaptureDelete]. A record is detached once its shadow says that the local record is deleted.
-//
-// Terms: life is the record's lifecycle register, which says whether the shared record is live or deleted. A linked record is
-// paused while it is restricted, out of scope, or kept here after another side's delete. A listing is a poll's list of the records
-// that have changed. A suspended write is an open write that is put aside, to be confirmed when the record syncs again. An
-// unconfirmed write is a write that the agent has given up, but that may still take effect. A stale read returns an outdated state,
-// for example from a replica, and has nothing to do with a stale store.
 
 // CaptureDelete handles a record that the system reports as deleted. It emits the delete if the pact and the binding permit that.
 // Otherwise it has the row created again if the binding asks for that, or else opens a hold. The deletion of a paused record, or

@@ -19,12 +19,6 @@ import (
 // delete the record, or leave the decision to an operator.
 //
 // Throughout, life is the record's lifecycle register, which has the delete, and l is its decoded value.
-//
-// Terms: a linked record is paused while it is restricted, out of scope, or kept here after another side's delete. A record is
-// detached if its shadow says that the local record is deleted. An edit is debounced if the agent waits for further edits before it
-// sends the edit. A stale read returns an outdated state, for example from a replica. A write's deadline is the time until which
-// the agent waits for its effect to show. p.ClockAhead is how far the system's clock is ahead of the agent's, and
-// p.Self.AheadMillis is how far the agent's clock is ahead of the hub's, on which stamps are based.
 
 // Reconcile applies the delete policy if the shared record is deleted. live is true if the record is not deleted, so that its
 // fields may be written. The record must have been read, and must not be paused.

@@ -1,6 +1,9 @@
 // Package lifecycle has the rules for the beginning and the end of a local record: its create, its deletion, and its leaving
 // the scope.
 //
+// In the rules, life is the record's lifecycle register, and in is the intent of a write. The lifecycle register is sent last, so a
+// shared record that has it is complete. Package plan describes the clocks.
+//
 // Within agent, it may import store/localfeed, store/journal, store/shadow, effect, entries, model and plan.
 //
 // # Creates
@@ -12,6 +15,8 @@
 // that it did not happen. For each unlinked record that is read, [FindOwnCreate] decides whether one of the agent's creates
 // made that record. If a create that was given up takes effect after its retry, the duplicate is deleted or held.
 // [HoldOutOfScope] handles a shared record whose natural key belongs to a local record that is out of scope.
+//
+// A keyless system cannot store correlation keys. To upsert is to update an existing record in place of a create.
 //
 // # Linked records
 //

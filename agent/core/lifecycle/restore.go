@@ -18,12 +18,6 @@ import (
 // restore_row.go.
 //
 // [HoldReusedKey] handles a key that may name another record now, as after a table was truncated.
-//
-// Terms: a linked record is paused while it is restricted, out of scope, or kept here after another side's delete. A record is
-// detached if its shadow says that the local record is deleted. A stale read returns an outdated state, for example from a replica,
-// and has nothing to do with a stale store. A suspended write is an open write that was put aside, to be confirmed later. Entry
-// links pair the record's comments and files with their shared entries. The history mark (plan.LastMark) is the ID of the record's
-// newest history entry, and not the glossary's mark.
 
 // A RestoreResult is the outcome of [DetectRestore].
 type RestoreResult uint8

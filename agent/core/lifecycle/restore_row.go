@@ -18,15 +18,10 @@ import (
 // The database's mark shows which changes it has missed; see plan.Rollback. When the agent notices that a table has gone back, it
 // compares all rows with their shadows, and then decides on all missed changes together.
 //
-// Terms: a change that the database has missed is held with the code of model.BrakeRestored. Approving that hold shares the
-// database's state, and skipping it writes the missed change again. A row's existence is its last insert or delete that was synced.
-// A record is detached if its shadow says that the local record is deleted. A field is superseded if the pact has a newer version
-// than the version that the database has missed.
-//
-// plan.ExplainField returns a finding, whose Cause says why a field has its value. CauseNone: the database has missed no change of
-// the field. CauseMissed: the field has the value from before a missed change. CauseRewritten: a change was missed, and a user has
-// written the field since. CauseUnknown: one of the last two. CauseUnknownSum: a counter was written since, and it is unknown which
-// earlier deltas it includes.
+// A change that the database has missed is held with the code of model.BrakeRestored. Approving that hold shares the database's
+// state, and skipping it writes the missed change again. A row's existence is its last insert or delete that was synced. A field is
+// superseded if the pact has a newer version than the version that the database has missed. [plan.Cause] lists the reasons why a
+// field may have its value.
 
 // The messages of the holds of missed changes.
 const (

@@ -13,10 +13,6 @@ import (
 // A linked record that becomes restricted is paused in both directions: its shadow stays as it was, and the partners' ops wait in
 // the local feed. When the restriction is lifted, the edits of both sides merge as they do after an outage. The partners learn
 // only that they must create no further copy.
-//
-// Terms: a paused record keeps its link, but is not synced. plan.SaveRevisionOnly stores only the revision of such a record, so
-// that the next poll causes no further read. A suspended write is an open write that is put aside, until ResumeWrite has it
-// confirmed.
 
 // HoldRestrictedUnlinked opens a quiet hold that explains why a record in scope is not shared.
 func HoldRestrictedUnlinked(p *plan.Planner) {

@@ -15,11 +15,6 @@ import (
 // This file pauses a linked record that leaves the binding's scope, and resumes it when it comes back. For example, a user
 // removes the label by which a ticket is shared, and later adds the label again. The gate (plan.Admit) decides whether a record
 // may be shared. [AdmitLinked] asks the gate, and [UpdateScope] acts on the answer.
-//
-// Terms: a paused record keeps its link, but is not synced. plan.SaveRevisionOnly stores only the revision of such a record, so
-// that the next poll causes no further read. A claim is the agent's own evidence for the gate that a record belongs to this pact. A
-// lookup searches for the correlation key of a create whose answer was lost. A plain link is a link register without a shadow
-// digest, and a null link is a cleared link register, which tells the other sites that the record is not synced here.
 
 // A ScopeResult is the outcome of [UpdateScope].
 type ScopeResult uint8

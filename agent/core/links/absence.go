@@ -22,9 +22,7 @@ import (
 // merged. The agent reports that in the record's absence register for the system ([ReportAbsent]). Every other system that
 // syncs the record then gets a hold, which tells its operator that edits no longer reach the ticket ([UpdateAbsenceHold]).
 //
-// Terms: the original is the ticket that was shared, and a copy is a ticket that an agent has created for it. A survivor is the
-// ticket into which a user has merged another ticket. A system's crdt.UnsharedField is a register that is true while the system
-// no longer shares its original.
+// A system's crdt.UnsharedField is a register that is true while the system no longer shares its original.
 
 // decodeAbsence returns the content of the absence register r. absent is false if r is unwritten, null or unreadable.
 func decodeAbsence(t *txn.Txn, r *crdt.Register) (a model.Absence, absent bool) {

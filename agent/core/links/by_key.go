@@ -22,8 +22,7 @@ import (
 // Instead the table publishes a single table link, in [crdt.TableRecord], which stands for all its implied links. Any other row
 // gets a link register as usual.
 //
-// A natural ID is the record ID that is derived from the values of a key. A system's OnInitialSync is its policy for a field
-// that already has different values on both sides.
+// A system's OnInitialSync is its policy for a field that already has different values on both sides.
 
 // mayImplyLinks reports whether a system leaves out the links that follow from its records' keys.
 func mayImplyLinks(t *txn.Txn, system string) bool {

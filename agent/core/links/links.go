@@ -22,8 +22,7 @@ import (
 //   - a local key that is marked as unlinked, which is never linked again automatically ([EmitUnlink]);
 //   - null, for a record that has stopped syncing in this system ([EmitNullLink]). Only this value is readable by partners.
 //
-// "Mark" in this file means the note that a local key is unlinked, and not the mark of a database. An entry link pairs a local
-// comment, worklog or file with its shared entry.
+// "Mark" in this file means the note that a local key is unlinked, and not the mark of a database.
 
 // Link links the shared record id to the local record key, and returns the new shadow. It closes the holds that the two records
 // had while unlinked. generation is the agent's generation, or 0 if the fields must be recovered as after a lost store.

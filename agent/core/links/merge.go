@@ -25,8 +25,7 @@ import (
 //
 // A user's merge of two tickets inside a system is a different matter; see [SetSurvivor].
 //
-// An exempt link syncs although its record does not meet the binding's match. A null link register means that the record is out
-// of scope.
+// A null link register means that the record is out of scope.
 
 // SetMerged merges source into target, which has the lower ID. If merged is false, it undoes that merge. The caller has checked
 // that the site may do so, and that both records are live and have no open write.

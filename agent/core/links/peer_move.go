@@ -17,8 +17,6 @@ import (
 // This file handles a ticket that a user moves between two projects of one binding. Each project is a system, and the other
 // projects are its peers. The ticket keeps its local key, and so appears as an unlinked record in the new project. [Moves]
 // finds its link in the old project, and [TakeLink] takes that link over.
-//
-// An entry link pairs a local comment, worklog or file with its shared entry.
 
 // TakeLink moves a link, with its shadow, entry links and open write, from a peer to rc's system. old is the shadow in the
 // peer. It sets rc.Shadow.

@@ -22,8 +22,6 @@ import (
 //
 // The shared record that reached the hub first owns the key, and the other shared records with that key are its rivals. A
 // system whose row is linked to a rival gives up that link. Its row is then compared with the owner like any unlinked row.
-//
-// A natural ID is a hash of the values of a key.
 
 // Owner returns the shared record that owns the primary key with the given natural ID. owner is zero if all records with that
 // key are deleted or no longer shared. rivals lists all other shared records with the key, including deleted records.

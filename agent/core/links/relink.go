@@ -15,8 +15,7 @@ import (
 // This file recovers links after the agent's store was lost or restored from a backup. The feed delivers the link registers
 // that earlier runs of the agent wrote, and [RestoreLink] makes the store agree with each register.
 //
-// An exempt link syncs although its record does not meet the binding's match. A link register may also say that an operator has
-// unlinked the local key, which is then not linked again automatically.
+// A link register may also say that an operator has unlinked the local key, which is then not linked again automatically.
 
 // RestoreLink updates the store's links from the system's link register, whose key is at, because the store may be new or
 // stale. It ignores a register that the current run has written. If another agent of this site has written the register, it

@@ -56,9 +56,9 @@ func wakeReferrersOfKey(t *txn.Txn, system string, natural crdt.RecordID) error 
 	return nil
 }
 
-// NeighborsRival returns a rival of rc.Rec that a neighbor has linked, and the neighbor's name. A neighbor is a system that
-// syncs the same local records in another pact. Only a neighbor with the same key fields counts, and only if the neighbor or
-// rc's system is LinkOnly, and so just links the records that the other sync creates. rival is nil if there is no such rival.
+// NeighborsRival returns a rival of rc.Rec that a neighbor has linked, and the neighbor's name. Only a neighbor with the same key
+// fields counts, and only if the neighbor or rc's system is LinkOnly, and so just links the records that the other sync creates.
+// rival is nil if there is no such rival.
 func NeighborsRival(t *txn.Txn, rc *plan.Context) (system string, rival *shadow.Record, err error) {
 	for _, system := range rc.Sys.NeighborNames() {
 		p := t.PactOf(system)

@@ -13,9 +13,8 @@ import (
 // be made up of the local fields "status" and "resolution". Every binding implements [Binding]. Most other interfaces are
 // optional abilities of a binding or of a [CollectionRule], which the core finds by type assertion.
 //
-// A scalar field here is any field other than a child collection. A rule is the part of a binding that maps one field or
-// collection. A binding's match is its condition for the records that it syncs. A byline is the start of a copied comment, which
-// names the author. An entry is internal if only staff can see it.
+// A scalar field here is any field other than a child collection. A byline is the start of a copied comment, which names the
+// author.
 
 // Binding maps between a system's fields and a pact's. Its methods are pure. The maps that they take and return have local
 // values by field name, and must not be modified.

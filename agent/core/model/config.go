@@ -14,7 +14,6 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// A binding's match is its condition for the records that it syncs. A job is a scan that syncs many records, such as a backfill.
 // A write is ambiguous if the agent cannot tell whether it took effect. "Sync" as a noun means the whole arrangement under one
 // pact, and not one pass over the records.
 

@@ -1,7 +1,7 @@
 package model
 
-// An erased record is removed at all sites, for example at a customer's request. Each agent then has its local copies deleted, by
-// itself or by an operator, and reports to the other sites how far it has come.
+// After an erasure, each agent has its local copies deleted, by itself or by an operator, and reports to the other sites how far it
+// has come.
 
 // CopyState is the state of the local copy of an erased record. Its values are stored and published.
 type CopyState uint32

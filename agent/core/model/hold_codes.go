@@ -1,9 +1,8 @@
 package model
 
-// This file lists the codes that say why a hold was opened. A binding's match is its condition for the local records that it
-// syncs. Its accept and its routes decide whether and where a shared record is created, and its delete policy says what follows a
-// deletion elsewhere. A release is an operator's request to try a held change again. A counter's baseline is an absolute value,
-// to which later deltas are added. The target of a reference is the record that it refers to.
+// This file lists the codes that say why a hold was opened. A binding's accept and its routes decide whether and where a shared
+// record is created, and its delete policy says what follows a deletion elsewhere. A release is an operator's request to try a held
+// change again.
 
 // Codes of the holds of whole records.
 const (

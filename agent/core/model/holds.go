@@ -9,9 +9,8 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// A decision is an answer to a hold, usually an operator's. To release a hold is to close it so that its change is tried again.
-// An approval is a release that also lets the change pass the check that held it, such as a brake. A refused write is a write
-// that the system has rejected, and that the agent retries by itself.
+// A decision is an answer to a hold, usually an operator's. To release a hold is to close it so that its change is tried again. An
+// approval is a release that also lets the change pass the check that held it, such as a brake.
 
 // Holds has the holds of one record or entry in a system, and the decisions on them. Its methods return changed
 // copies, so a value may be shared.

@@ -6,8 +6,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A derived field is a local field whose value an expression in the binding computes from shared values. For example, an order's
-// label may be made from its customer's name. This file describes what such an expression reads.
+// This file describes what the expression of a derived field reads. For example, an order's label may be made from its customer's
+// name.
 
 // Needs names the shared values that the expression of a derived field reads, besides the value of the field itself.
 type Needs struct {

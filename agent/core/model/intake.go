@@ -15,8 +15,7 @@ import (
 // incoming records over several projects by routes. Each of those projects is a system of its own, and they are each other's
 // peers.
 //
-// A route names a project and the condition under which a record is created there. A binding's match is its condition for the
-// local records that it syncs.
+// A route names a project and the condition under which a record is created there.
 
 // Intake decides whether a shared record is created in a system. Its methods are pure.
 type Intake interface {

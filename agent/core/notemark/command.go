@@ -17,8 +17,7 @@ import (
 // Staff can control the sync from a ticket, by writing a command such as "/escalate" or "/link OPS-12" on the first line of an
 // internal note. The lines below the command are its remarks. This file recognizes such notes, starting at [ParseCommand].
 //
-// An internal note is a comment that only staff can see. A note mark ([Mark]) is the hidden ID by which the agent recognizes the
-// notes that it has written itself. [Of] returns it.
+// A note mark ([Mark]) is the hidden ID by which the agent recognizes the notes that it has written itself. [Of] returns it.
 
 // The names of the commands.
 const (

@@ -32,8 +32,7 @@ import (
 // receives only the shared record's status and some of its comments, like a second customer's ticket about the same bug. A
 // follower's shadow is stored under a placeholder ID.
 //
-// Other terms: An entry is a comment, worklog or attachment. A former link is a link that a local record had before this sync knew
-// the record. An unlinked mark is a note that a local record must not be shared, and is unrelated to the glossary's mark.
+// An unlinked mark is a note that a local record must not be shared, and is unrelated to the glossary's mark.
 
 // HandleLink links a local record to a shared record, or unlinks the two if e.Unlink is set. If e.Follow is set, the local record
 // becomes a follower.

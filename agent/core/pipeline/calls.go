@@ -20,10 +20,7 @@ import (
 // This file handles the calls to a system that end without a plain read of a record: a failed read, a write, and the lookup of a
 // create. Each exported function loads the facts for the function of the same name in package stages, and applies its actions.
 //
-// Terms: a lookup searches the system for the correlation key of a create whose outcome is unknown. A run is the way of one record
-// through the stages, and keeps the loaded facts and the first error. get(f())(r) returns the value of f, and leaves its error in
-// the run r. An erased record is a shared record whose data was removed for good, and whose local copies are to be deleted too. A
-// tombstone here means that the system has listed a local record as deleted.
+// A tombstone here means that the system has listed a local record as deleted.
 
 // ReadFailed runs [stages.ReadFailed]. id is the shared record, or zero if the local record is not linked. work is the state that
 // the record's item in the queue had when the read ended.

@@ -24,8 +24,7 @@ import (
 // in the table Commands, and package agent/driver/notes runs and answers it. Notes from before commands were turned on do not
 // count.
 //
-// Terms: an internal note is a comment that only staff can see. A task without an Outcome is pending. The agent answers a command
-// with a note of its own.
+// A task without an Outcome is pending. The agent answers a command with a note of its own.
 
 // UpdateCommandStart stores the time since which a system's notes count as commands, or 0 if commands are turned off. Call it
 // before each page of changes.

@@ -26,12 +26,6 @@ import (
 // This file loads the facts for the stages of a linked record: loadConfirm, loadCapture, loadResolve and loadWrite each return
 // one stage's input. Facts stay in the run from stage to stage, and reload refreshes the facts that actions have changed. A
 // loader returns no error. It leaves the first error in the run, and the stage is then skipped.
-//
-// Terms: a run is the way of one record through the stages. An unconfirmed write is a write that the agent has given up, but that
-// may still take effect. A suspended write is an open write that was put aside, for example while the record is out of scope. An
-// erased record is a shared record whose data was removed for good, and whose local copies are to be deleted too. A follower is a
-// ticket that only receives the status and the comments of another shared record. A derived field gets its local value from an
-// expression over shared values. A target is the record that a reference or a foreign key names.
 
 // get lets a loader use the result of a call that can fail as an expression. get(load())(r) returns the loaded value, and leaves
 // the error in r.

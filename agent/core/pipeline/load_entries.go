@@ -22,11 +22,6 @@ import (
 // This file loads the facts about a record's entries: its comments, worklogs and files. Each entry syncs as a small shared
 // record, which is called a child. A rule may only ask about a child that is loaded, so loadEntries loads every child that a rule
 // could need, including the IDs that new local entries would get.
-//
-// Terms: an entry link pairs a local entry with a child. A link has MissingMillis once a complete read has lacked the entry, and is
-// Gone once the entry counts as deleted. An earlier sync is a sync that was removed, and whose links, the former links, the agent
-// has kept for its successor. An unconfirmed write is a write that the agent has given up, but that may still take effect. A
-// suspended write is an open write that was put aside. r.read is nil if the record was not read.
 
 // loadEntries loads the facts about the entries of the record with r.Shadow. A further call in the same run adds only the entries
 // that a stage has brought into play since.

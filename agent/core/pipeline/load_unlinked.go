@@ -22,12 +22,6 @@ import (
 // This file loads the facts about records without a link. loadIdentify does so for a local record, such as a new ticket.
 // loadShared does so for a shared record that has no copy in this system yet. [plan.LocalFacts] and [plan.SharedFacts] explain
 // each fact.
-//
-// Terms: get(f())(r) returns the value of f, and leaves its error in the run r. An erased record is a shared record whose data was
-// removed for good, and whose local copies are to be deleted too. An earlier sync is a sync that was removed, and whose links, the
-// former links, the agent has kept for its successor. Adoption is linking a record again as it was in such a sync. A late create
-// has timed out and was given up, but may still take effect. A target is the record that a reference or a foreign key names.
-// r.LocalID() is the ID that follows from the local key, under which an unlinked record has its holds.
 
 // loadIdentify loads the input of the Identify stage, for a local record that has no link.
 func loadIdentify(r *run) *stages.IdentifyInput {

@@ -16,9 +16,7 @@ import (
 // A listing may name thousands of tickets of which a sync shares only a few. This file saves the reads of the other tickets, by
 // judging the summary that the listing has of each ticket.
 //
-// Terms: a listing is a system's list of changed or existing records, and a summary is the few fields that it shows of a record. It
-// is not the summary of an attestation. A Manual system shares a record only on request. An erased record is a shared record whose
-// data was removed for good, and whose local copies are to be deleted too. A former link is a link that a removed sync has left.
+// A summary here is the few fields that a listing shows of a record, and not the summary of an attestation.
 
 // NeedsNoRead reports whether the summary of a listed record shows that a read would change nothing. Two things must hold. First,
 // the record is not to be shared: it does not match the binding, is shared only on request, or was last changed before notBefore.

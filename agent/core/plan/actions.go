@@ -13,19 +13,6 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Terms:
-//
-//   - A work item, or item, is a queued read or create of a record, or a transfer of a file. The backlog is the queued bulk work,
-//     such as that of a backfill.
-//   - A listing is a system's list of its changed records, as a poll returns it.
-//   - An open write is the record's intent. A reference is a field that names another record, its target.
-//   - A follower is a ticket that only gets the status and comments of another shared record.
-//   - A former link is the link that a record had in an earlier sync, which has ended. Adoption links such a record again.
-//   - An existing record is older than the sync, so the other side may already have a copy that somebody made by hand.
-//   - To erase a record is to remove its data at all sites. The purge then removes that data from the agent's files.
-//   - A note is a comment that is not synced: the agent's message to a ticket's users, or a user's command such as /escalate.
-//   - "Sync" is the lasting agreement between systems, and never one pass.
-
 // Action is one change of the agent's state. This file has all types of actions, and package pipeline applies them in the order in
 // which the rules have added them. An action concerns the planner's system and record, unless its fields name another.
 type Action interface{ isAction() }

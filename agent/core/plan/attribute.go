@@ -14,10 +14,6 @@ import (
 // This file finds out who made the changes that a record's history lists under the agent's account. Besides the agent, that
 // account is used by the system's rules that run during the agent's writes, and by a person if the agent works with that person's
 // token. Only the agent's intents show which of the changes are the agent's own. [Attribute] is the entry point.
-//
-// Terms: the history is the system's own list of a record's changes. An entry's actor is who made the change, and Actor.Self is
-// true for the agent's account. A shared field f is mapped to one or more local fields. The parameter in is the intent of the
-// record's open write, or nil. A note is a comment that is not synced, such as the agent's message to a ticket's users.
 
 // maxWriteTime is how long after its start a write, and the rules that run in it, can change a record.
 const maxWriteTime = 10 * time.Second

@@ -19,16 +19,6 @@ import (
 // because of the agent's write is called a reaction.
 //
 // The last part of the file serves [Confirm]. It handles a rule that replaces a value while the agent is writing it.
-//
-// Terms:
-//
-//   - f is a shared field, and observed has its local values as just read. The history is the system's list of the record's
-//     changes.
-//   - A consent is a field such as a newsletter subscription, in which an unsubscribe wins over concurrent edits.
-//   - A note is a comment that is not synced, such as the agent's message to a ticket's users.
-//   - A debounced edit waits until the value has stopped changing.
-//   - There are three clocks. The system's is p.ClockAhead ahead of the agent's, which is p.Self.AheadMillis ahead of the hub's.
-//     Stamps are on the hub's clock.
 
 const (
 	// maxReactionDelay is how long after the agent's write an automation's change counts as a reaction

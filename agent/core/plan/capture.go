@@ -16,21 +16,6 @@ import (
 // This file finds the edits that users have made in a system, and turns them into ops. [Capture] is the entry point. For each
 // field whose local value differs from its shadow, inspectChange gathers the facts, [Change.Decide] decides whether the change is
 // an edit, and captureChange carries the decision out. The functions from checkAndEmitEdit on send an edit.
-//
-// Throughout, observed holds the local values of the field f as they were just read. One shared field may be mapped to several
-// local fields, such as a status and a resolution.
-//
-// Terms:
-//
-//   - A scalar is a field with one register. The open write is the record's intent.
-//   - An automation is a rule or bot of the system. To revert its change is to write the shadow's values back.
-//   - A debounced edit waits until the value has stopped changing.
-//   - A consent is a field such as a newsletter subscription. Its unsubscribe "prevails": it wins over every edit that has not
-//     seen it.
-//   - A late write is a write of the agent that timed out, and took effect afterward.
-//   - A value is foreign if another sync has written it to the same local record, and does not pass it on to this sync.
-//   - A value is "unshared" if it stays in this system. The agent keeps it for a restore if it overwrites the value.
-//   - "Stale" here describes a change that the connector has flagged as an accident, and not a store; see Change.Stale.
 
 // Unsettled lists the local values that [Capture] has neither sent nor accepted. [Update] needs it.
 type Unsettled struct {

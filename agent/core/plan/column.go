@@ -15,9 +15,6 @@ import (
 // This file handles changes to the columns of a synced table. If a column is added, its rows get a default that nobody has
 // chosen, and that must not overwrite a real value at another site; see syncNewColumn. If a column is renamed, the shadow follows
 // it; see followRename.
-//
-// Terms: f is a shared field, which is one column here, and observed has its local values as just read. Update is the rule that
-// later writes the pact's values to the row.
 
 // syncNewColumn is the initial sync of one field of a linked row with a primary key, as after a column was added. A real value
 // wins over a default. Two different real values are held, unless the binding has a policy for the initial sync.

@@ -14,14 +14,8 @@ import (
 // gives a reason for each: the change may be on its way, held, intended by a setting, or a drift that nothing would correct.
 // [Distrust] starts the repair of a field.
 //
-// Terms:
-//
-//   - f is a shared field, observed has its local values as just read, and r is the pact's version of f.
-//   - A field is "versioned" if it has one register. A counter is not.
-//   - The shadow's Unshared says why a local value was not sent, or is "".
-//   - A one-way copy is a record that receives fields and sends none.
-//   - A tracker is a system whose issues follow those of an upstream project.
-//   - The open write is the record's intent.
+// A field is "versioned" if it has one register, unlike a counter. A one-way copy is a record that receives fields and sends none.
+// A tracker is a system whose issues follow those of an upstream project.
 
 // Difference is a field whose local value does not represent the pact's.
 type Difference struct {

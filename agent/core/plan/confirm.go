@@ -13,16 +13,7 @@ import (
 // have happened. [Confirm] is the entry point. For each written field, inspectReadBack gathers the facts, and [ReadBack.Decide]
 // tells these cases apart.
 //
-// Terms:
-//
-//   - The parameter in is the intent of the write. w is its part for the shared field f, and observed has the local values of f
-//     as just read.
-//   - The history is the system's list of the record's changes. in.Mark is a history mark: the ID of the newest entry before the
-//     write.
-//   - A revision is the system's token for a state of the record. It changes when the record does.
-//   - A transition is one step of a workflow. A status may take several transitions, each of which is a write.
-//   - A consent is a field such as a newsletter subscription, in which an unsubscribe "prevails" over concurrent edits.
-//   - To keep a value "for a restore" is to store it, so that an operator can bring it back.
+// The parameter w is the part of the intent that concerns the field f.
 
 // Confirm updates the shadow from the first read after a create or an update, whose intent is in. replaced lists the fields for
 // which a rule of the system has stored another value than the agent wrote.

@@ -18,14 +18,8 @@ import (
 // operator. The agent whose edit lost applies that policy with ordinary ops. It does so only for its newest edit of the field,
 // which is called the defended edit. [ResolveConflicts] is the entry point.
 //
-// Terms:
-//
-//   - The loser is the op that lost, and mine is its value. cur is the field's current version, and theirs is its value.
-//   - A base has two parts. Pred is the op that was edited, and Origin is the feed position up to which the author had seen the
-//     field. A version without an origin is not in the feed yet.
-//   - To restate a version is to emit its value again, based on both sides of a conflict. That closes the conflict at every site.
-//   - An unsubscribe is the value of a consent field, such as a newsletter subscription, that "prevails" over concurrent edits.
-//   - System.OnInitialSync is the binding's setting for which side wins an initial sync.
+// The loser is the op that lost, and mine is its value. cur is the field's current version, and theirs is its value. To restate a
+// version is to emit its value again, based on both sides of a conflict. That closes the conflict at every site.
 
 // Conflict is a conflict record of the planned record.
 type Conflict struct {

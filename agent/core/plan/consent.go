@@ -15,10 +15,6 @@ import (
 // edit that has not seen it, even over a newer edit. In the code, an unsubscribe is a value that "prevails". For concurrent ops,
 // Op.SetStamp ensures that through their stamps. This file handles the unsubscribes that the agent already has, in the pact or in
 // the local record.
-//
-// Terms: f is the consent field, and observed has its local values as just read. An opt-in is any other value, and "yields". The
-// history is the system's list of the record's changes. A debounced edit waits until the value has stopped changing. The methods
-// of the type consent implement [Kind], and Update is the rule that writes the pact's values.
 
 // codeUnsubscribed is the journal code of a local edit that an unsubscribe overruled.
 const codeUnsubscribed = "consent.overruled"

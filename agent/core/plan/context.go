@@ -14,16 +14,6 @@ import (
 
 // This file has the [Context] of a record, and the gate [Admit], which decides whether a local record may sync. It also has
 // [Origin], which keeps the content of one sync out of another sync when both have the same local record.
-//
-// Terms:
-//
-//   - "Sync" is the lasting agreement between systems, which one pact describes. [Origin] here is unrelated to a version's
-//     origin.
-//   - A sync "passes on" a value if the user lets another sync of the same local record send that value.
-//   - A fingerprint here is a short hash of a value or of an entry's key, and not an agent's fingerprint.
-//   - A follower is a ticket that only gets the status and comments of another shared record.
-//   - The provider is the side of a pact that serves the other side, its customer.
-//   - A paused link is kept, but nothing is sent or written through it.
 
 // Context names the record that the rules work on: its system and pact, what a read has returned, and its shadow. It lives for
 // one step, and a stage cannot change it for the later stages; see [Planner.Plan].

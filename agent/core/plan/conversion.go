@@ -19,14 +19,12 @@ import (
 // system may only have stored the value in its own form, such as a time without milliseconds, or the value may really differ.
 // explainValue is the entry point. The guide to "entente verify" lists the same conversions.
 //
-// Terms: f is a shared field, observed has its local values as just read, and r is the pact's version. The parts of a value are
-// the components of an address or of a list's items. A derived field is computed by an expression. A substitute is the nearest
-// value that a system allows, which it stores in place of the written value. The results are:
+// A substitute is the nearest value that a system allows, which it stores in place of the written value. The results are:
 //
-//   - Converted: the local value is the system's form of the pact's value.
-//   - Kept: the binding means the local value to differ.
-//   - Unsupported: the system cannot store the pact's value exactly.
-//   - Drifted: the values really differ.
+//	Converted    the local value is the system's form of the pact's value
+//	Kept         the binding means the local value to differ
+//	Unsupported  the system cannot store the pact's value exactly
+//	Drifted      the values really differ
 
 // explainValue returns why the local values observed do not convert to the value in r. The shadow claims that they represent that
 // value, so explainValue ignores the shadow's version and compares the values themselves.

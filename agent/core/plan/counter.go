@@ -22,9 +22,7 @@ import (
 //
 // All amounts here are in the units of the registers; see pact.Scale. Only the binding converts a local number to those units.
 //
-// Terms: f is the counter's field, and observed has its local values as just read. The history is the system's own list of the
-// record's changes. A revision is the system's token for a state of the record, such as its time of last change. A safety stock
-// is an amount that the binding subtracts from the sum before it writes. The methods of the type counter implement [Kind].
+// A safety stock is an amount that the binding subtracts from the sum before it writes.
 
 // CounterSum is the pact's state of a counter.
 type CounterSum struct {

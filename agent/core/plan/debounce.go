@@ -9,9 +9,6 @@ import (
 // A binding can debounce a field, so that several quick edits are sent as one. An edit of such a field is neither emitted nor
 // overwritten until the value has stayed unchanged for the debounce time. The shadow keeps the old version meanwhile, so the op
 // gets the same base and time as without the delay.
-//
-// Terms: f is a shared field, and observed has its local values as just read. Recovery is the rebuilding of shadows after a lost
-// store. p.ClockAhead is how far the system's clock is ahead of the agent's.
 
 // debounceEdit reports whether an observed change of f must still wait, and if so enqueues a read
 // for the end of the wait. Initial sync and recovery do not wait, because the evidence that they

@@ -13,14 +13,6 @@ import (
 // This file keeps what the agent needs to apply a conflict policy to an edit that may lose later. It stores the agent's newest
 // edit of each field with such a policy. For the policy "merge", it also stores the values that the edit descends from, so that
 // findCommonAncestor can find the base of a three-way merge.
-//
-// Terms:
-//
-//   - A conflict policy says what follows when an edit loses: prefer one site, merge the edits, or ask an operator.
-//   - A three-way merge combines two edits by comparing each with their common ancestor, the value that both started from.
-//   - An op's base has two parts. Pred, the predecessor, is the op that was edited. Origin is the feed position up to which the
-//     author had seen the field.
-//   - A pending op is still in the outbox.
 
 // DefendedEdit is the local edit to which a field's conflict policy applies if the edit loses. It is the agent's newest edit of
 // the field, or the op that the policy has since emitted in place of that edit. An older edit that lost stays a conflict. A field

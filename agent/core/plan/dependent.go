@@ -10,8 +10,8 @@ import (
 // status, and set the field themselves if they ignore the written value. Neither the constant nor the system's choice may replace
 // the value that a partner has chosen.
 //
-// Terms: a workflow may reach a status only through several transitions, each of which is a write. An intermediate transition is
-// any but the last. "Writes" are local fields with the values that the agent is about to set.
+// An intermediate transition is any but the last on the way to a status. "Writes" are local fields with the values that the agent
+// is about to set.
 
 // statusOf returns the status on which f depends, or "".
 func statusOf(p *FieldPlanner, f crdt.Field) crdt.Field {

@@ -14,9 +14,6 @@ import (
 // expression may read other fields and other records, so the local value can become outdated without a new version of the field's
 // register. The field's shadow therefore has a digest of the last result. When the result changes, refreshDerived clears the
 // shadow's version, and the usual rules then write the field.
-//
-// Terms: f is a shared field, and desiredRegister returns the version of f that the systems should have. A record's lifecycle is
-// the register that says whether the record is live or deleted. Every shared record has one.
 
 func isDerived(p *FieldPlanner, f crdt.Field) bool {
 	_, ok := p.Sys.Derived[f]

@@ -9,10 +9,6 @@ import (
 
 // This file gives up local values in favor of the pact's values. That happens when an operator skips a held edit, when a system
 // was restored from a backup, and when a user has edited a field that is only meant to show the pact's value.
-//
-// Terms: f is a shared field, and observed has its local values as just read. The open write is the record's intent. The shadow's
-// Unshared says why a local value was not sent. If it is set, the agent keeps the value when it overwrites it, so that an
-// operator can restore it. The discardLocal methods implement [Kind].
 
 // DiscardSkippedEdits handles the held edits that an operator has skipped. It copies them into the shadow, so that they are not
 // emitted and incoming writes resume. It runs after [Capture], so an edit that has become valid is still sent. open is the

@@ -25,6 +25,25 @@
 // Within agent, it may import keys/..., effect, model, notemark, wording, and for their types only store/localfeed, store/journal, store/outbox,
 // store/shadow, store/verified and store/wait.
 //
+// # Names
+//
+// In the rules, f is a shared field, and r is the pact's version of f. locals names the local fields that f is mapped to, such as a
+// status and a resolution, and observed has their values as just read. in is the intent of the record's open write.
+//
+// There are three clocks. The system's clock is p.ClockAhead ahead of the agent's clock, which is p.Self.AheadMillis ahead of the
+// hub's clock. Stamps are on the hub's clock.
+//
+// An op's base has two parts. Pred, the predecessor, is the op that was edited. Origin is the offset up to which the author had
+// seen the field. A version without an origin is not in the feed yet. The type [Origin] is unrelated to that offset.
+//
+// The parts of a value are the components of an address, or of the items of a list, such as the product in a line of an order. An
+// item of a list is unrelated to a model.Item, which names a record in the work queue. In a set, an element is a register of the
+// pact, and an item is a string in the local list.
+//
+// A value is unshared if it stays in this system. If the agent overwrites such a value, it keeps the value "for a restore", so that
+// an operator can bring it back. A value is foreign if another sync has written it to the same local record, and does not pass it
+// on to this sync. A fingerprint is a short hash of a value or of an entry's key, and not an agent's fingerprint.
+//
 // # History
 //
 // Many systems keep a history of each record's changes. The files history*.go read from it when a field was edited, and what

@@ -11,10 +11,6 @@ import (
 
 // This file uses a record's history to tell who has changed a field. An echo of the agent's own write must not be sent, although
 // the value differs from the shadow. A value that a user has changed and set back is sent, although it equals the shadow.
-//
-// Terms: the history is the system's own list of a record's changes, and Actor.Self marks the changes by the agent's account. f
-// is a shared field, locals names the local fields that it is mapped to, and observed has their values as just read. An
-// automation is a rule or bot of the system.
 
 // Echo describes the history entry that set a field to its current value.
 type Echo struct {

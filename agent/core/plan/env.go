@@ -24,9 +24,6 @@ import (
 
 // This file has [Env], with the agent's identity and the lookups in its configuration. It also derives record IDs and correlation
 // keys from the agent's secret seed, so that they are the same after a restart or a lost store.
-//
-// Terms: a step is the handling of one event in one transaction. A pact may have several record types, and its view is the part
-// for one type. To erase a record is to remove its data at all sites for good. A reference is a field that names another record.
 
 // Env is what a step knows without the store: the configuration, the time and the agent's identity. It is not safe for
 // concurrent use.

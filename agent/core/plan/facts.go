@@ -10,10 +10,6 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Terms: a step is the handling of one event in one transaction. A listing is a system's list of its changed records, as a poll
-// returns it. To erase a record is to remove its data at all sites for good. The open write is a record's intent. A set is a
-// field with several elements, such as a ticket's labels.
-
 // Facts is what every rule knows from the store. Package pipeline loads it before each stage. The facts that only some rules need
 // are in [FieldFacts], [EntryFacts], [LocalFacts], [SharedFacts] and [CallFacts]. All facts are plain values, so no rule can reach
 // the store.

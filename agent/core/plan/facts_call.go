@@ -6,10 +6,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Terms: a lookup searches a system for the correlation key of a create, to find out whether the create has happened. A listing
-// is a system's list of its changed records. A work item is the queued read or create of a record. A reference or foreign key is
-// a field that names another record, its target. To erase a record is to remove its data at all sites for good.
-
 // CallFacts describes the record of a call to a system that has ended: a write, a lookup, or a read that has failed.
 type CallFacts struct {
 	// Write is the write that has ended, or nil.

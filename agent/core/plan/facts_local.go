@@ -6,11 +6,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Terms: "sync" is the lasting agreement between systems, and an earlier sync is one that has ended. A neighboring sync has the
-// same local records in another pact. To erase a record is to remove its data at all sites for good. A late create timed out, and
-// took effect afterward. The target of a reference or foreign key is the record that it names. A claim is the agent's evidence
-// that a local record belongs to a pact.
-
 // LocalFacts describes a local record that has no link. The Identify stage decides from it which shared record that is, if any.
 type LocalFacts struct {
 	Ownership

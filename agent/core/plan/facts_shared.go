@@ -7,10 +7,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Terms: "sync" is the lasting agreement between systems. A former link is the link that a record had in an earlier sync, which
-// has ended. A listing is a system's list of its changed records, as a poll returns it. An open create is a create whose outcome
-// the agent is still waiting for. The target of a reference or foreign key is the record that it names.
-
 // SharedFacts describes a shared record that has no local record in this system. The Create stage decides from it whether to create
 // a copy, to wait, or to leave the record to be linked with an existing local record.
 type SharedFacts struct {

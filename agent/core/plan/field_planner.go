@@ -15,16 +15,9 @@ import (
 
 // This file has the input of the rules for fields, and the helpers by which they read registers and change the shadow.
 //
-// Terms:
-//
-//   - f is a shared field, and observed has its local values as just read. A scalar is a field with one register.
-//   - A derived field is computed by an expression. A counter is the sum of a baseline register and one share per author.
-//   - The loop detector finds rules in two systems that keep answering each other's changes.
-//   - A debounced edit waits until the value has stopped changing. A revert writes the shadow's values over an automation's
-//     change.
-//   - A path of transitions is the workflow steps that the agent has taken toward a status.
-//   - A field's person state says whether its local person is the pact's person, or only this site's own.
-//   - A row's past values are its fields' last values. They show which changes a restored database has missed.
+// A path of transitions is the workflow steps that the agent has taken toward a status. A field's person state says whether its
+// local person is the pact's person, or only this site's own. A row's past values are its fields' last values. They show which
+// changes a restored database has missed.
 
 // FieldPlanner is the input of the rules for fields: scalars, sets, counters and references.
 type FieldPlanner struct {
@@ -109,8 +102,8 @@ func notifyField(p *FieldPlanner, kind effect.NoticeKind, f crdt.Field) {
 	p.Notify(effect.Notice{Kind: kind, Record: p.Shadow.ID, Field: f})
 }
 
-// sharedRegisters returns the registers from which the record takes its values. A follower is a ticket that only receives the
-// status and the comments of another shared record. For a follower, the result has the registers of that other record.
+// sharedRegisters returns the registers from which the record takes its values. For a follower, the result has the registers of
+// that other record.
 func sharedRegisters(p *FieldPlanner) *Registers {
 	return p.Registers(p.KeyOf(p.Shadow.Shared(), ""))
 }

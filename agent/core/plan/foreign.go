@@ -18,10 +18,6 @@ import (
 // written a ticket's description, and the ticket is also shared with a supplier. Unless the user lets the first sync pass its
 // changes on, the description is "foreign" in the second sync, and is not sent. [Origin] has the values that other syncs have
 // written. For a link that has ended, it has only their fingerprints.
-//
-// Terms: a fingerprint here is a short hash of a local field's name and value, and not an agent's fingerprint. The rule for a
-// shared field f is the part of the binding that maps f to local fields. In a set, such as a ticket's labels, an element is a
-// register of the pact, and an item is a string in the local list. A consent is a field such as a newsletter subscription.
 
 // foreignFields returns the fields and set elements that have a foreign local value. The inputs of an expression count as local
 // values too. A consent is never foreign, because an unsubscribe must reach every system.

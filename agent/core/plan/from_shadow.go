@@ -12,9 +12,8 @@ import (
 // This file plans an update without reading the record first, which saves a table one read for each changed row. The shadow
 // stands in for the read. If the row has changed meanwhile, the write fails, because it is conditional on the shadow's revision.
 //
-// Terms: a revision is the system's token for a state of the record, and a conditional write fails unless the record still has
-// that revision. A field is outdated if its shadow lacks the pact's version. A scalar is a field with one register. If the result
-// is empty, the agent reads the record and plans as usual.
+// A field is outdated if its shadow lacks the pact's version. If the result is empty, the agent reads the record and plans as
+// usual.
 
 // maxFromShadowBytes limits the old and new values of an update that is planned without a read. If a record is too large for a
 // transaction, only the step of a read can put it on hold. In any other step, such a record would stop the agent.

@@ -12,9 +12,6 @@ import (
 // This file recognizes a reaction, which is a change that an automation makes because of the agent's write, as when a rule
 // reopens a ticket that gets a comment. It also sets apart the agent's notes to users, which are not synced but can cause a
 // reaction too.
-//
-// Terms: an automation is a rule or bot of the system. The history is the system's list of the record's changes, oldest first.
-// Self marks an actor or author as the agent's account. locals names the local fields that one shared field is mapped to.
 
 // OwnRule is the actor of a change that a rule made during the agent's write, and that the system
 // therefore attributes to the agent's account.

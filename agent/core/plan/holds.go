@@ -12,10 +12,6 @@ import (
 
 // This file opens and closes the holds of single fields, and applies the brakes on edits. An outgoing hold keeps a local edit
 // from being sent, and from being overwritten. An incoming hold keeps a version of the pact from being written to the system.
-//
-// Terms: f is a shared field. A part is a register within a field, such as an element of a set. A reference is a field that names
-// another record, its target. A Problem says why a value cannot be converted. If it has Keep, its hold is quiet. If it has
-// Transient, the agent is about to remove the cause by itself. An operator "skips" a hold to discard its change.
 
 // blocksVersion reports whether the hold h keeps the version op from being written.
 func blocksVersion(p *FieldPlanner, h *model.Hold, op crdt.OpID) bool {

@@ -14,15 +14,8 @@ import (
 // when two existing records are linked, when a field is newly mapped, and after the store was lost. [InitialScalar],
 // [InitialElement] and [InitialCounter] decide which side's value is kept. Their Policy is the binding's setting on_initial_sync.
 //
-// Terms:
-//
-//   - f is a shared field, observed has its local values as just read, and val is their pact value. want is the pact's version of
-//     f.
-//   - A scalar is a field with one register. An element is one member of a set, such as a label.
-//   - A counter is a number whose changes (deltas) add up. Its baseline is the total that later deltas add to.
-//   - A consent is a field such as a newsletter subscription, in which an unsubscribe "prevails" over other values.
-//   - The former link is the link that the record had in an earlier sync, which has ended.
-//   - A shadow is "rebuilding" if it was lost with the store.
+// val is the pact value of the observed values, and want is the pact's version of f. A shadow is "rebuilding" if it was lost with
+// the store.
 
 const codeInitialMismatch = "initial_sync.mismatch"
 

@@ -10,11 +10,6 @@ import (
 )
 
 // This file has [Intent], the stored form of a write.
-//
-// Terms: a write is ambiguous if the system gave no clear answer, as after a timeout. A lookup searches the system for the
-// correlation key of a create, to find out whether it has happened. A revision is the system's token for a state of the record.
-// An unsubscribe is the opt-out value of a consent field, such as a newsletter subscription. In the methods, the receiver in is
-// the intent.
 
 // IntentState is the progress of a write.
 type IntentState uint64

@@ -15,14 +15,6 @@ import (
 // If the first attempt takes effect later, this late update can overwrite a newer value. For example, the write of the priority
 // High times out, the agent later writes Low, and then the system stores High. The shadow then gets the old version back, and
 // Update writes the current version again.
-//
-// Terms:
-//
-//   - An update is ambiguous if the system gave no clear answer. The open write is the record's intent, which is the parameter
-//     in.
-//   - f is a shared field, locals names the local fields that it is mapped to, and observed has their values.
-//   - The history is the system's list of the record's changes. A history mark is the ID of its newest entry at an earlier read.
-//   - An automation is a rule or bot of the system.
 
 // writerOf returns the update among writes that sets f to the values observed, or nil. It prefers an exact match. Otherwise it
 // returns the first update whose values differ only by the system's normalization. Elements of writes may be nil.

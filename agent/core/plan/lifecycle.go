@@ -17,16 +17,6 @@ import (
 //     key, as when a contact is entered again.
 //   - [Create] chooses the fields of a new copy, and confirmUnsetFields handles the values that the system then fills in.
 //   - [SeenVersions] says which versions a user had seen when deleting a record.
-//
-// Terms:
-//
-//   - f is a shared field, and observed has its local values as just read. A scalar is a field with one register.
-//   - An exact field carries its values as an SQL column stores them. A derived field is computed by an expression.
-//   - A consent is a field such as a newsletter subscription, in which an unsubscribe "prevails" over an opt-in.
-//   - The former link is the link that the record had in an earlier sync, which has ended.
-//   - The binding's on_create has fixed values for every new copy.
-//   - A transition is one step of a workflow. The history is the system's list of the record's changes.
-//   - To keep a value "for a restore" is to store it when it is overwritten, so that an operator can bring it back.
 
 // Share emits the fields of a local record that the pact does not have yet.
 func Share(p *FieldPlanner) {

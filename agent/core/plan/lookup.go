@@ -12,9 +12,7 @@ import (
 
 // This file has the methods by which the rules read the [Facts], and count what they write toward the step's budget.
 //
-// Terms: a step is the handling of one event in one transaction. A transaction is small, so a step has a budget of bytes, and
-// leaves the remaining comments and files to a later step. The rules cannot reach the store, so all that they read must have been
-// loaded before the stage.
+// The rules cannot reach the store, so all that they read must have been loaded before the stage.
 
 // ErrFact means that a rule has asked for a fact that was not loaded, which is a bug.
 var ErrFact = errors.New("a fact was not loaded")

@@ -16,9 +16,7 @@ import (
 // it. Automation rules and undeclared normalization can do that forever without identifying themselves, so loops are detected by
 // timing. A round is one write of the agent together with the reaction to it. Tables need more evidence; see stopIfRowLoops.
 //
-// Terms: f is a shared field, and observed has its local values as just read. The shadow's WroteMillis is when the agent wrote
-// the field's values, or 0 if they come from an edit. Normalization is undeclared if the connector does not say that the system
-// changes the values that it stores.
+// Normalization is undeclared if the connector does not say that the system changes the values that it stores.
 
 const (
 	// maxLoopDelay is how soon after the agent's write an edit counts as a reaction to it.

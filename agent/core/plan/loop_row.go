@@ -26,9 +26,9 @@ import (
 //
 // The whole row has one count, because a trigger may react to the write of one column by changing another column.
 //
-// Terms: the state of a row is a Loop. It has the number of rounds (Count), the edits since the agent's last write (Edits), the
-// length of a pause (PauseMillis), the start of the current pause or 0 (PausedMillis), and a digest of the values that are
-// delayed or held (HeldDigest). It is stored under the field name "".
+// The state of a row is a [Loop]. It has the number of rounds (Count), the edits since the agent's last write (Edits), the length
+// of a pause (PauseMillis), the start of the current pause or 0 (PausedMillis), and a digest of the values that are delayed or held
+// (HeldDigest). It is stored under the field name "".
 
 const (
 	// firstPauseRound is the round of the first pause. Each further round before lastRowRound has a pause too.

@@ -11,10 +11,6 @@ import (
 
 // This file handles a system that stores only a part of a shared value, such as the start of a long description, or an address
 // without its region. When a user edits such a value, the missing part must not be deleted at the other sites.
-//
-// Terms: f is a shared field, and observed has its local values as just read. A Merger is a binding that can apply a local edit
-// to the whole pact value. A Truncater is a binding that knows where its system cuts a text. A consent is a field such as a
-// newsletter subscription. The parts of a value are the components of an address or of a list's items.
 
 // mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole value. If the shadow's version is
 // still current, it applies the user's change to that version. Otherwise it returns c.val, the value mapped from the local fields

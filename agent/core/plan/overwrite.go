@@ -12,8 +12,7 @@ import (
 // This file keeps the values that the agent overwrites although no other system has them, so that an operator can restore them. An
 // example is a user's edit of a field that this system only receives.
 //
-// Such a value is called unshared, and a shadow.Unshared says why it was not sent. Local values are the values of the system's own
-// fields from which the binding computes one field of the pact.
+// Such a value is called unshared, and a shadow.Unshared says why it was not sent.
 
 // keepUnshared stores the local values that a write of f is about to replace, unless the pact has had these values. observed has
 // the local values of f. writes may also set further local fields, such as the resolution that goes with a status. Their old

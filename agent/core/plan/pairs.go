@@ -19,9 +19,9 @@ import (
 // A new or changed pair applies from a record's next change, with two exceptions. It applies at once to a change that the receiver
 // has not written yet. It also applies to all records if the field's rule says so; see reappliesPairs.
 //
-// A field's rule is the part of the binding that maps it. A counterpart is the record's shadow in another system of this agent. In
-// a field's shadow, WroteMillis is 0 if a user has set the value, and otherwise the time of the agent's write. A local status
-// stands for each general status that the binding lists it under.
+// A counterpart is the record's shadow in another system of this agent. In a field's shadow, WroteMillis is 0 if a user has set the
+// value, and otherwise the time of the agent's write. A local status stands for each general status that the binding lists it
+// under.
 
 // enumBinding returns the binding of the planner's system. It reports false if the binding has no tables of enum values.
 func enumBinding(p *FieldPlanner) (model.EnumBinding, bool) {

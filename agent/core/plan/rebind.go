@@ -13,9 +13,7 @@ import (
 
 // This file handles a record that is read for the first time after an administrator has changed the binding.
 //
-// Terms: a binding's revision identifies one state of the binding, and a field's rule is the part of the binding that maps that
-// field. A paired value is a status that two systems of one site map directly to each other; see pairs.go. An outgoing hold keeps
-// a local edit from being sent.
+// A binding's revision identifies one state of the binding. pairs.go explains paired values.
 
 // Rebind compares a record again if it was last synced under another revision of the binding, because its local values may now map
 // to different pact values. It emits ops only for the fields that now map differently, and never for a field whose rule is

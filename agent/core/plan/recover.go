@@ -17,10 +17,8 @@ import (
 // Without a shadow, a local value that differs from the pact may be a user's edit, which must be sent. It may also be merely
 // outdated, and must then be overwritten. The evidence is the record's shadow digest and the system's history.
 //
-// Terms: a history mark is the ID of the newest entry in a record's history at an earlier read, so the entries after it are new. A
-// table may keep a position in place of shadow digests, and a digest that is derived from a position is Positional. A shadow
-// without a version makes Update write the pact's value. An edit without a base counts as concurrent with the pact's version. To
-// normalize is to change only the form of a value, as when a system trims a title.
+// A shadow without a version makes Update write the pact's value. An edit without a base counts as concurrent with the pact's
+// version.
 
 // recoverField decides whether a field whose shadow was lost is outdated or was edited, and captures the edit. val is the pact
 // value of the local values observed, and want is the pact's current version. recoverField returns false if the shadow was not

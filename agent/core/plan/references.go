@@ -17,10 +17,6 @@ import (
 //
 // A reference is a local key in a system, and a record ID in the pact. refBinding translates between the two forms, so the other
 // rules treat a reference like any value. If the target is not linked yet, the field is held and waits for the target.
-//
-// Terms: an item of a field is one entry of a structured list, such as a line of an order, and its parts are its values, such as
-// the product. (A model.Item is something else: the name of a record in the work queue.) A listing is a system's answer to a poll
-// for changed records.
 
 // Place is a record in one of the agent's systems. Its item is a model.RecordItem for a shared
 // record, or a model.KeyItem for a local one.

@@ -20,10 +20,6 @@ import (
 )
 
 // This file reads the registers of a record: it finds the current version of each register, and decrypts and validates its value.
-//
-// Terms: a record's lifecycle register says whether it is live or deleted. A counter is the sum of a baseline, which is its first
-// value, and one share for each author. A version's digest is a hash of its op. Two shared records can be merged if they describe
-// the same thing, such as one person.
 
 // Registers has the registers of one record or entry. A register may have a received version, which the feed has delivered, and
 // pending ops of this agent. The newest among them is the desired version, which the systems should have.

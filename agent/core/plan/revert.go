@@ -11,8 +11,7 @@ import (
 // automation's change, or restores a user's value that cannot be sent, and that the agent's write has replaced. Capture starts a
 // revert with startRevert, and Update plans its write with planRevert.
 //
-// An automation is a rule of the system that changes records by itself. During a revert, the shadow keeps the values to write
-// back, and its Reverting has a hash of the values that are to be replaced.
+// During a revert, the shadow keeps the values to write back, and its Reverting has a hash of the values that are to be replaced.
 
 // maxReverts limits how often a field is written back between two other writes.
 const maxReverts = 3

@@ -11,9 +11,8 @@ import (
 
 // This file compares a read with the record's shadow as a whole, and stores the record's number and revision in the shadow.
 //
-// A record's revision is a value that its system changes with each edit. A listing, which is a poll for changed records, causes a
-// read only if it shows another revision than the shadow has. Some systems use the time of the last edit as the revision. Such a
-// revision is coarse: two edits within one second or minute may share it.
+// A listing, which is a poll for changed records, causes a read only if it shows another revision than the shadow has. Some systems
+// use the time of the last edit as the revision. Such a revision is coarse: two edits within one second or minute may share it.
 
 // maxRevisionGranularity is the coarsest resolution assumed for timestamps used as revisions.
 const maxRevisionGranularity = time.Minute

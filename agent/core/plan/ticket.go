@@ -14,9 +14,7 @@ import (
 // This file has the rules that only tickets need: closed tickets, ticket numbers, the intro at the top of a copy's description,
 // and the notes that users get about a one-way copy or a deleted ticket.
 //
-// Terms: a copy is a ticket that the agent has created for a ticket in another system, which is its original. The intro names the
-// original and its requester. A note is an internal comment, which customers cannot read. Another sync is a different pact that
-// has the same local ticket.
+// The intro of a copy names the original and its requester.
 
 // IsClosed reports whether the system has closed the linked record for good, according to the record's last read. Nothing new is
 // written to such a record. Its changes are still sent, because the record may be new to the sync, or a user may redact a

@@ -17,9 +17,8 @@ import (
 // status with the version from before the first transition. So Capture sees no edit, and Update sees a newer register and writes
 // the next transition. If a user edits the status meanwhile, that edit is based on the old version.
 //
-// The shadow also has the path (a shadow.Transition): Target is the version to reach, Visited lists the statuses passed so far,
-// and Via is the intermediate status of the latest step. A revert is a write that sets a field back after an automation has
-// changed it.
+// The shadow also has the path (a shadow.Transition): Target is the version to reach, Visited lists the statuses passed so far, and
+// Via is the intermediate status of the latest step.
 
 // nextTransition returns the next write on the path to a version, and records the step in the shadow. toward is the ID of that
 // version, and goal has its local values. For a field without transitions, the result is goal. A path never visits a status

@@ -13,11 +13,6 @@ import (
 
 // This file decides which fields of a linked record get the pact's values. It starts at [Update], and decides each scalar field in
 // two steps. [Pending] says whether the pact's version may be applied now, and [Write] says whether its value needs a write.
-//
-// Terms: a scalar field has one register, unlike a set or a counter. A derived field is computed by an expression from shared
-// values. An edit is debounced while the agent waits for the user to stop typing. A revert sets a field back after an automation
-// has changed it. A transition is one step of a workflow, such as from To Do to In Progress. A pair maps a status directly to a
-// status of another system of this site.
 
 // FieldWrites has the planned write of each field of a create or an update.
 type FieldWrites = shadow.SortedMap[crdt.Field, FieldWrite]

@@ -16,9 +16,8 @@ import (
 // Local values "convert to" the pact value that the binding's Get returns for them. A value of an enum may also "stand for"
 // further pact values. For example, the status Waiting may stand for both "open" and "in progress".
 //
-// Local values are the values of the system's own fields from which the binding computes one field of the pact. A system
-// normalizes a value if it changes only its form, as when it trims a title. The parts of an address or of a list's item are its
-// entries, such as the city.
+// A system normalizes a value if it changes only its form, as when it trims a title. The parts of an address or of a list's item
+// are its entries, such as the city.
 
 // MapsTo reports whether local values of f convert to the pact's current value, or stand for it.
 func MapsTo(p *FieldPlanner, f crdt.Field, local model.Tuple) bool {

@@ -11,10 +11,6 @@ import (
 )
 
 // This file has the methods by which a rule makes a record wait: it queues the record for later, opens a hold, or applies a brake.
-//
-// Terms: a work item is an entry in a system's queue, and names a record to read or to create. An outgoing hold keeps a local
-// change from being sent, and an incoming hold keeps a version of the pact from being written. A refused write is a write that the
-// system has rejected as invalid or forbidden. A late write timed out and was given up, but took effect after all.
 
 // Item returns the work item of the record: its read if it has a local key, and otherwise its create.
 func (p *Planner) Item() model.Item {

@@ -1,6 +1,10 @@
 // Package record appends ops to the outbox. It also finds out which parts of a local record have come from other syncs
 // ([LoadOrigin]), and which system is to get a shared record ([Place]).
 //
+// The origin of a record is where its parts have come from, and not the origin of a version. It includes the record's traces. A
+// trace says what the agent wrote into a record over a link that has ended. A neighbor passes if its data may leave through this
+// sync. A fingerprint is a hash of a value or of an entry.
+//
 // Within agent, it may import store/..., effect, intents, model, plan, txn and waits.
 //
 // # Ops

@@ -12,9 +12,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// This file loads the inputs of a binding's expressions: fields of a shared record, and fields of the records that it refers
-// to. An expression is a formula in a binding that computes a value. "Linked" in this file means referred to, and has nothing
-// to do with the link between a local and a shared record. A view is a pact as seen for one of its record types.
+// This file loads the inputs of a binding's expressions: fields of a shared record, and fields of the records that it refers to. An
+// expression is a formula in a binding that computes a value. "Linked" in this file means referred to, and has nothing to do with
+// the link between a local and a shared record.
 
 // maxLinked limits the records that an expression reads through one set of references.
 const maxLinked = 100

@@ -17,14 +17,8 @@ import (
 // only if the setup allows that. For example, a comment from one customer must not reach a second customer. [LoadOrigin] finds
 // the parts of a local record that other syncs have written.
 //
-// A neighbor is a system that syncs the same local records in another pact. The evidence is what the agent has stored about its
-// own writes for a neighbor: links, shadows and intents, and the traces of links that have ended. Neither a partner nor a user
-// can forge that evidence.
-//
-// Terms: a sync, in this file, is one pact with its bindings. The origin of a record is where its parts have come from, and is
-// not the origin of a version. A trace says what the agent wrote into a record over a link that has ended. A neighbor passes if
-// its data may leave through this sync. A system has the role provider if its other side is a customer, and the role desk if it
-// escalates tickets to its other side.
+// The evidence is what the agent has stored about its own writes for a neighbor: links, shadows and intents, and the traces of
+// links that have ended. Neither a partner nor a user can forge that evidence.
 
 // LoadOrigin sets rc.Origin, which describes the parts of rc.Rec that other syncs have written.
 func LoadOrigin(t *txn.Txn, rc *plan.Context) error {

@@ -20,13 +20,10 @@ import (
 // wrote into the record, and for which partner. So the end of a link never lets anybody get more than before. For example, a
 // ticket that came from one customer is not shared with a second customer just because the first customer's sync has ended.
 //
-// A neighbor is a system that syncs the same local records in another pact. A lineage identifies where a system's records are
-// and whom they sync with. A sync's successor is a later sync with the same other side.
-//
-// Further terms: a sync, in this file, is one pact with its bindings. A record's stored origin has its traces, and is not the
-// origin of a version. A fingerprint is a hash of a value or an entry here. A lineage is alone while its sync has no other
-// side. A system has the role provider if its other side is a customer, and the role desk if it escalates tickets to its other
+// A lineage identifies where a system's records are and whom they sync with. A sync's successor is a later sync with the same other
 // side.
+//
+// A lineage is alone while its sync has no other side.
 
 // KeepTrace stores the trace of a link that is about to end. The caller sets two fields that the shadow does not show:
 // trace.Copy is true if another system had shared the record, and trace.Retired if the link ends because its sync or binding

@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// This file finds ambiguous targets of references. The target is the record that a reference points to. A target is ambiguous
-// if it has a rival: a second local record with the same natural key, such as a second contact with the same e-mail address.
+// This file finds ambiguous targets of references. A target is ambiguous if it has a rival: a second local record with the same
+// natural key, such as a second contact with the same e-mail address.
 
 // rivalOf returns the key of a second local record in scope that has the natural key of the linked record id, or "". Which of
 // the two local records got the link depends on the order in which they were read, so no reference resolves to either record.

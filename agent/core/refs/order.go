@@ -17,17 +17,15 @@ import (
 )
 
 // This file makes a new record wait for the records that it refers to. For example, an order is shared and created after its
-// customer. The record with the reference is the referrer, and the record that it points to is the target. [UnsharedTargets]
-// finds the target that a local record waits for before it is shared. [MissingTarget] finds the target that a shared record
-// waits for before it is created.
+// customer. [UnsharedTargets] finds the target that a local record waits for before it is shared. [MissingTarget] finds the target
+// that a shared record waits for before it is created.
 //
 // A record type precedes another type if its records can always be created first, because no chain of references leads back. A
 // reference is ordered if it is required, or if its target's type precedes the referrer's type. A reference is essential if it
 // is required, or is part of an item in a list.
 //
-// A plan.Place names a record in one system, either as a shared record by its ID, or as a local record by its key. A target is
-// underway while it is about to be linked, and has stalled when that is no longer so. A record's parent is, for example, the
-// epic of a story.
+// A target is underway while it is about to be linked, and has stalled when that is no longer so. A record's parent is, for
+// example, the epic of a story.
 
 const (
 	// maxCycleLength limits the search for a cycle of required references.

@@ -15,13 +15,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// This file stores the waits of records whose references cannot be resolved yet, and ends those waits. The record with the
-// reference is the referrer, and the record that it points to is the target. For example, an order waits for the event
-// wait.Linked of its customer. A referrer that waits quietly also waits for wait.Stalled, which means that the target is no
-// longer on its way.
+// This file stores the waits of records whose references cannot be resolved yet, and ends those waits. For example, an order waits
+// for the event wait.Linked of its customer. A referrer that waits quietly also waits for wait.Stalled, which means that the target
+// is no longer on its way.
 //
-// To wake a referrer is to queue it again. A plan.Place names a record in one system, either as a shared record by its ID, or
-// as a local record by its key.
+// To wake a referrer is to queue it again.
 
 // maxRefWakeups limits the referring records that one step enqueues for one target.
 const maxRefWakeups = 1000

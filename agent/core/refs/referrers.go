@@ -22,9 +22,8 @@ import (
 // its target is created before the referrer; see [plan.IsOrdered]. An entry of the index is checked only when its target is to
 // be deleted, and is dropped then if it is outdated.
 //
-// A plan.Place names a record in one system, either as a shared record by its ID, or as a local record by its key. A reference
-// is indexed under the local key of its target. A foreign key, which is a column with the primary key of another row, is
-// indexed under a hash of that key.
+// A reference is indexed under the local key of its target. A foreign key, which is a column with the primary key of another row,
+// is indexed under a hash of that key.
 
 // IndexTargets indexes the ordered references and the foreign keys of the linked record in rc.
 func IndexTargets(t *txn.Txn, rc *plan.Context) error {

@@ -90,8 +90,7 @@ func liveKeyOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, err
 // IsLocalRecordGone reports whether a linked local record is known to be deleted or missing.
 func IsLocalRecordGone(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	h, ok, err := waits.LoadHold(t, system, sh.ID, "")
-	// A detached link is a link whose local record was deleted. The two holds mean that the record is missing, or that its
-	// delete waits because it may have moved.
+	// The two holds mean that the record is missing, or that its delete waits because it may have moved.
 	return sh.State().IsDetached() || ok && (h.Code == model.CodeNotFound || h.Code == model.CodeMaybeMoved), err
 }
 

@@ -11,8 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// This file handles writes that a system may have refused because of a reference. The target is the record that a reference
-// points to.
+// This file handles writes that a system may have refused because of a reference.
 
 // ReleaseTargets retries the refused writes of the records that the changed record id refers to. A system
 // may refuse to close a parent, for example, until its child is closed.

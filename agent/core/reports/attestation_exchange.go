@@ -29,9 +29,8 @@ import (
 //
 // An attestation divides the pact's records into buckets, and has a hash of each bucket.
 //
-// Terms: A batch here is one delivery of the feed. A feed is complete if it has been read to its head. A finding is a disagreement
-// with a partner's attestation. A lost op is an op that the hub has acknowledged, but that the feed does not reflect. The state is
-// Unchecked while a comparison is due.
+// A feed is complete if it has been read to its head. A finding is a disagreement with a partner's attestation. A lost op is an op
+// that the hub has acknowledged, but that the feed does not reflect. The state is Unchecked while a comparison is due.
 
 // state is the stored state of the attestations of one pact.
 type state = agentv1.AttestationState

@@ -8,8 +8,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// This file defines the summary that an agent sends inside its attestation, and the summary's encoding. A change here is one edit
-// of a field or an entry (such as a comment), or the create or delete of a record.
+// This file defines the summary that an agent sends inside its attestation, and the summary's encoding.
 
 // MaxChanges limits Summary.Changes.
 const MaxChanges = 200

@@ -18,9 +18,7 @@ import (
 // are two sources. The partner's summary lists the changes that it has received and not applied; OwnChanges checks those
 // untrusted claims. NotReceived finds the changes that the partner has not even read.
 //
-// A change here is one edit of a field or an entry (such as a comment), or the create or delete of a record. The argument whole is
-// a pact with all its record types, and a view of it is the pact as seen from one type, p.Record. A reserved field belongs to the
-// protocol, like the lifecycle register, which says whether a record is live or deleted.
+// The argument whole is a pact with all its record types, and a view of it is the pact as seen from one type, p.Record.
 
 // These limit the work of NotReceived.
 const (

@@ -34,8 +34,7 @@ type Counterpart struct {
 
 // Counterparts returns the counterparts of a system's linked record, ordered by site and system.
 //
-// A follower is an additional local record that receives only the status and some comments of a shared record. It gets only the
-// counterpart that it follows, because the other counterparts may be other customers' tickets.
+// A follower gets only the counterpart that it follows, because the other counterparts may be other customers' tickets.
 func Counterparts(t *txn.Txn, system string, sh *shadow.Record) (all []Counterpart, err error) {
 	p := t.PactOf(system)
 	key := plan.RegisterKey(p, sh.Shared(), "")

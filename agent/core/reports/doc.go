@@ -1,5 +1,8 @@
 // Package reports handles what an agent tells other sites besides edits: the state of its copies, and attestations.
 //
+// A change in this package is one edit of a field or of an entry, or the create or delete of a record. A batch is one delivery of
+// the feed.
+//
 // Within agent, it may import keys/..., store/..., effect, entries, event, intents, links, model, pipeline, plan, record,
 // stages, txn, waits and wording.
 //

@@ -24,10 +24,6 @@ import (
 
 // This file finds the changes that a system has received and not applied, such as a partner's priority that the system refuses.
 // The agent lists them in the summary of its attestation, so that the sender can tell its users. The search starts in Unapplied.
-//
-// Terms: A change here is one edit of a field or an entry (such as a comment), or the create or delete of a record. The lifecycle
-// register says whether a record is live or deleted. An outgoing hold stops a local edit, and any other hold stops a received
-// change. A link is detached if its local record was deleted.
 
 // These limit the rows that Unapplied reads for one system.
 const (

@@ -31,8 +31,8 @@ import (
 //	Reopening    makes records unsettled again (only when a finished check is reopened)
 //	Settling     compares the unsettled records again, in rounds
 //
-// To select a record (want) is to note it for a read. A preset is the part of a scan that depends on its kind. A verification may
-// be limited to Sample records, or to the changes since SinceMillis. A revision is the system's version tag of a record.
+// To select a record (want) is to note it for a read. A verification may be limited to Sample records, or to the changes since
+// SinceMillis.
 
 // check is the preset of the sweep and of verifications. It compares records with the pact.
 type check struct{ *run }

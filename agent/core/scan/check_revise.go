@@ -15,10 +15,8 @@ import (
 // not in sync. Such a finding is open, and its record is compared again each time it is synced. For example, once a refused
 // priority has been written after all, the warning about that ticket ends without another check.
 //
-// A finding has the record's outcome. The outcomes are ordered: Unsettled (zero, no outcome yet), Equal, Intended (differs because
-// of a setting or an operator's decision), UnderWay, Unreadable and Differing. So a finding is open from UnderWay on. A system has
-// one slot for its sweep and one for its verification, and each slot has its own findings. To judge a record is to compare it with
-// the pact, which gives a Verdict.
+// A finding has the record's [verified.Outcome], and is open from UnderWay on. The sweep and the verification have their own
+// findings. To judge a record is to compare it with the pact, which gives a Verdict.
 
 var checkSlots = [...]model.ScanSlot{model.SweepSlot, model.VerifySlot}
 

@@ -11,19 +11,15 @@ import (
 	"github.com/entente-sync/entente/agent/store/verified"
 )
 
-// A check (a sweep or a verification) runs while users edit records and the agent syncs them, so a difference may be gone a
-// moment later. The check therefore keeps such a record unsettled: the record has a stored finding, but no outcome yet. At the
-// end, the phase Settling compares the unsettled records again, in rounds. To settle a record is to count it under its final
-// outcome.
+// A check (a sweep or a verification) runs while users edit records and the agent syncs them, so a difference may be gone a moment
+// later. The check therefore keeps such a record unsettled: the record has a stored finding, but no outcome yet. At the end, the
+// phase Settling compares the unsettled records again, in rounds.
 //
 // This file stores the findings and runs the rounds, which start in beginRound and visitUnsettled.
 //
-// The outcomes are ordered: Unsettled (zero, no outcome yet), Equal, Intended (differs because of a setting or an operator's
-// decision), UnderWay, Unreadable and Differing. A record without a finding therefore reads as Unsettled too.
+// Unsettled is the zero [verified.Outcome], so a record without a finding reads as Unsettled too.
 //
-// Terms: A verdict is the result of one comparison, and is Ignored if the record is not meant to be shared. An Uncounted sweep
-// syncs records, but stores no result. A repair reopens a finished verification to correct its differences. The last round is the
-// first that starts at or after SettleUntilMillis. To want a record is to select it for a read.
+// The last round is the first that starts at or after SettleUntilMillis. To want a record is to select it for a read.
 
 const (
 	// maxDifferences limits the differences that are stored for one record.

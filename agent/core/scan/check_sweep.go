@@ -21,21 +21,6 @@ import (
 // A sweep that ends with records that are not in sync gets follow-ups: it is reopened later, and compares only those records
 // again.
 //
-// Terms: A finding is the sweep's stored row about one record. A record is unsettled while the sweep still expects to compare it;
-// its finding then has the outcome Unsettled. To settle a record is to count it under its final outcome, such as Equal or
-// Differing, which usually deletes the finding if the record is in sync. An Uncounted sweep syncs records, but stores no result. A
-// scan is open while it is running or paused.
-//
-// These are a check's phases in ascending order. It may skip some. When it is not running, it is in Idle, the lowest phase.
-//
-//	Clearing     removes the findings of the previous check
-//	NotingHolds  notes the records that have a hold (only the sweep)
-//	Listing      visits the records that the system lists
-//	Unlisted     visits the linked records that the listing lacked
-//	Uncreated    visits the pact's records that have no link
-//	Reopening    makes records unsettled again (only when a finished check is reopened)
-//	Settling     compares the unsettled records again, in rounds
-//
 // Three fields schedule the sweep:
 //
 //	DueMillis       while the sweep is open, the time of its next step; after its end, the start of the next sweep

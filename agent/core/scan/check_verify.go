@@ -22,11 +22,9 @@ import (
 // A verification ("entente verify") is a check that reads records and compares them with the pact, without syncing them. This
 // file starts a verification, judges its reads, and repairs the differences if the operator asks for that afterward.
 //
-// To settle a record is to count it under its final outcome. To postpone a record is to compare it again in a later round.
+// To postpone a record is to compare it again in a later round.
 //
-// A verdict is the result of one comparison, and a finding is its stored form. The rounds take place in the last phase, Settling.
-// The outcomes are ordered: Unsettled (zero, no outcome yet), Equal, Intended (differs because of a setting or an operator's
-// decision), UnderWay, Unreadable and Differing. A difference has the reason Unsent if the agent has missed a local change, and
+// The rounds take place in the last phase, Settling. A difference has the reason Unsent if the agent has missed a local change, and
 // Unwritten if it has not applied a change of the pact. clockAhead is how far the system's clock is ahead of the agent's.
 
 // startVerification starts a verification, unless the system already has an open verification or can only be written. In any

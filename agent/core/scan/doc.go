@@ -30,6 +30,14 @@
 // twice, with a poll in between. [HandleRepair] then hands the differing records to the work queue.
 // A record that a check has not found to be in sync is compared again whenever it is synced, which corrects the check's result.
 //
+// A finding is a check's stored row about one record. A verdict is the result of one comparison. A record is unsettled while the
+// check has yet to compare it. To settle a record is to count it under its final outcome, which usually deletes the finding if the
+// record is in sync. The outcomes are ordered; see [verified.Outcome]. An Uncounted sweep syncs records, but stores no result.
+//
+// A scan is open while it is running or paused. Its items are its rows about the records that it has yet to read. Its counter
+// Pending has the selected records whose reads have yet to start. Its counter Reading, which is unrelated to the phase [Reading],
+// has the records in the work queue whose reads have not failed. Calling is true while a call of the scan is in flight.
+//
 // A system runs at most one job, one sweep, one verification and one plan at a time. Each of the four is stored
 // in its own slot; see model.ScanSlot.
 //

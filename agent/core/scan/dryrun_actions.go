@@ -16,8 +16,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A dry run syncs a record on a transaction that is then discarded. This file turns what that transaction has collected into a
-// list of actions that an operator can read. An entry is a comment, worklog or attachment.
+// A dry run syncs a record on a transaction that is then discarded. This file turns what that transaction has collected into a list
+// of actions that an operator can read.
 
 // PlannedAction is one change to a record that a dry run found.
 type PlannedAction struct {

@@ -20,10 +20,6 @@ import (
 // This file explains to a sweep or a verification why a change has not arrived. The change may be under way, or a hold, a pause
 // or repeated failures may stop it. If nothing explains the delay, the agent has missed the change. The file also judges shared
 // records that a system lacks altogether, in VerifyUncreated.
-//
-// Terms: Each difference in a Verdict has a reason. Unsent means that the agent has missed a local change, and Unwritten that it
-// has not applied a change of the pact. Sending and Writing are the same two changes while they are under way. A verdict is
-// Ignored if the record is left out of the comparison. A dry run syncs on a transaction that is discarded.
 
 // stalledAttempts is the number of failed attempts from which a record's work no longer counts as under way.
 const stalledAttempts = 4

@@ -30,9 +30,7 @@ import (
 // A link is paused if its record is restricted, out of scope or deleted elsewhere. A link is detached if its local record was
 // deleted, and that deletion needs no more work.
 //
-// Each reason implies an outcome. The outcomes are ordered: Unsettled (zero, no outcome yet), Equal, Intended (differs because of
-// a setting or an operator's decision), UnderWay, Unreadable and Differing. A follower is an additional local record that receives
-// only the status and some comments of a shared record. A fork is a copy of the transaction whose writes are discarded.
+// Each reason implies an outcome. A fork is a copy of the transaction whose writes are discarded.
 
 // Verdict is the result of comparing one record with the pact.
 type Verdict struct {

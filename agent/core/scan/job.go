@@ -27,9 +27,6 @@ import (
 // A job passes some of these phases: Clearing removes the rows of the previous job, Listing visits the records that the system
 // lists, Unlisted the linked records that no listing has covered, and Uncreated the pact's records without a link. Reading waits
 // for the remaining reads.
-//
-// Terms: A preset is the part of a scan that depends on its kind. Live work is the sync of edits as they happen. A job is open
-// while it is running or paused. A dry run counts what a backfill would do, and changes nothing.
 
 // job is the preset of backfills, resyncs and rebinds. It syncs records at a lower priority than live edits.
 type job struct{ *run }

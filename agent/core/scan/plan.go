@@ -25,8 +25,8 @@ import (
 // Unlisted the keys of the other linked records. Sampling thins the keys out. Reading previews the local records, Uncreated
 // previews the shared records, and Settling completes the report.
 //
-// A preset is the part of a scan that depends on its kind. A pending record is selected (by want) and not yet previewed. LastPage
-// ends the current phase, and Calling is true while the driver works.
+// A pending record is selected (by want) and not yet previewed. LastPage ends the current phase, and Calling is true while the
+// driver works.
 
 // bindingPlan is the preset that previews a candidate binding. The core cannot compile a binding, so the driver previews the
 // records of each effect.Plan, and the scan stores the driver's report.

@@ -19,13 +19,6 @@ import (
 // sweep hand their records to the work queue, which syncs them; the results come back through Ingest and HandleReadFailed.
 // Verifications, plans and dry runs read beside the queue, and change nothing; the results come back through HandleInspected, or
 // through HandlePlanned for a plan.
-//
-// Terms: A job is a backfill, resync or rebind. A check is a sweep or a verification, and a finding is what a check has stored
-// about one record. A record is unsettled while the check has yet to compare it. Each system has a slot for each of its four
-// scans: job, sweep, verification and plan. A preset is the part of a scan that depends on its kind.
-//
-// The counter Pending has the selected records that are yet to be read. The counter Reading has the records in the work queue
-// whose reads have not failed. The phase Reading is something else: in it, a job or a plan has found all local records.
 
 // A row in the table ScanItems names a record, and has one of these stages.
 const (

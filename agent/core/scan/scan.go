@@ -15,10 +15,6 @@ import (
 
 // This file stores scans, and handles the commands that start, pause and cancel them. walk.go has the phases that a scan passes,
 // from Clearing, which removes the previous scan's rows, to Idle after its end.
-//
-// Terms: A job is a backfill, a resync or a rebind, all of which sync many records. A check is a sweep or a verification, which
-// compares records with the pact and stores a finding for each record that differs. A plan previews a changed binding. A scan's
-// items are its rows about the records that it has yet to read.
 
 // Scan is the stored state of a scan, which walks over the records of a system in the background. A system has four slots, for
 // its job, its sweep, its verification and its plan. The last scan of each slot is kept for status queries.

@@ -24,11 +24,6 @@ import (
 // This file has the walk that all kinds of scan share. It starts in advance, which takes a scan through its phases, one page of
 // records at a time. The scan's preset (job, check or bindingPlan) decides which phases there are, and what happens to each
 // record. The sweep is the periodic check, and runs slowly in the background.
-//
-// Terms: A job is a backfill, a resync or a rebind. A check is a sweep or a verification, and a finding is what it stores about
-// one record. A plan previews a changed binding. A system has one slot each for a job, the sweep, a verification and a plan.
-// Pending and Reading count the selected records whose reads have yet to start or to end. Calling is true while a call of the scan
-// is in flight. The step's budget limits how much one transaction writes.
 
 // Phase is what a scan is doing. The values are stored.
 type Phase uint32

@@ -17,10 +17,6 @@ import (
 
 // This file has the Capture stage, which sends what users have changed in a linked record. It also collects commands: staff can
 // write a command such as /link in a note, which is an internal comment on a ticket.
-//
-// Terms: the target of a foreign key is the row that the key names. An edit is debounced while the agent waits for the user to
-// stop typing. A late write timed out and was given up, but took effect after all. A record's revision is a value that its system
-// changes with each edit.
 
 // CaptureInput is what [Capture] reads.
 type CaptureInput struct {
@@ -154,7 +150,6 @@ func collectCommands(p *plan.Planner, mayLink bool) {
 // false if the field has no command. A field that another sync writes never has a command, because a partner could then choose
 // the record to link.
 func linkInField(p *plan.Planner) (note connectors.Entry, ok bool) {
-	// A neighbor is a system that syncs the same local records in another pact.
 	writesField := func(n model.Neighbor) bool {
 		b := p.BindingOf(n.System)
 		if b == nil {

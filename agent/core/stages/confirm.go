@@ -15,11 +15,6 @@ import (
 // This file has the Confirm stage, which gets every read of a linked record. It has two halves. First, screen sorts out the reads
 // that cannot be synced as usual, such as the read of a deleted or restricted ticket. Then confirmWrites finds out which of the
 // agent's own writes the read shows, and whether the record is still in scope.
-//
-// Terms: the gate is [plan.Admit], which decides whether a record is in scope and may sync. An open write is the record's intent.
-// An unconfirmed write timed out and was given up, but may still take effect. To publish a link is to send it to the hub in the
-// link register, and a plain link is a link without a shadow digest. An entry link pairs a local comment or file with a shared
-// entry. A link is detached once its record was deleted.
 
 // ConfirmInput is what [Confirm] reads.
 type ConfirmInput struct {

@@ -15,12 +15,6 @@ import (
 // checks whether the ticket has moved here from another project, or is the result of the agent's own create. admit then passes any
 // other record through the gate, and links it (identify_link.go) or shares it (identify_share.go). A record that had a link in an
 // earlier sync takes a detour through identify_adopt.go.
-//
-// Terms: the gate is [plan.Admit], which decides whether a record is in scope and may sync. A claim is the agent's own evidence
-// for the gate, such as an earlier link. To share a record is to add it to the pact, and to publish a link is to send it to the
-// hub in the link register. A former link is a link from an earlier sync, and adopting it continues that pairing. An existing
-// record is older than the sync. A late create timed out and was given up, but took effect after all. The action IndexUnlinked
-// enters a record that stays unlinked into the index of natural keys, so that the agent creates no second record with its key.
 
 // IdentifyInput is what [Identify] reads: a local record that has no link.
 type IdentifyInput struct {

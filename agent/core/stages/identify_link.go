@@ -18,10 +18,6 @@ import (
 // This file has the part of [Identify] that links a local record to a shared record that the pact already has. relink
 // restores a link that the agent has lost. linkByKey links by a natural key, as when both sides have a contact with the same
 // e-mail address.
-//
-// Terms: to publish a link is to send it to the hub in the link register, and a plain link is a link without a shadow digest. The
-// action IndexUnlinked enters a record that stays unlinked into the index of natural keys, so that the agent creates no second
-// record with its key. An existing row is older than the sync. The target of a foreign key is the row that the key names.
 
 // link links the record to the shared record id, and publishes the link. generation is the agent's generation, or 0 if the fields
 // must be recovered as after a lost store.

@@ -13,9 +13,8 @@ import (
 // This file has the last part of [Identify], for a record that is in scope and new to the pact, such as a new ticket. deferSharing
 // checks whether the record must wait, and share adds it to the pact.
 //
-// Terms: an existing record is older than the sync. The partner may have a handmade copy of it, so an operator decides once for
-// the system whether existing records are copied, or are linked to such copies. The phase says how far that has come. The target
-// of a reference is the record that it names. The lifecycle register says that a shared record is complete and live.
+// An operator decides once for the system whether existing records are copied, or are linked to copies that were made by hand. The
+// phase says how far that has come.
 
 // deferSharing reports whether a record that is in scope must not be shared yet. Usually the record then gets a hold. It gets no
 // hold if the binding sends nothing, or if the record only awaits a backfill or the decision about existing records.

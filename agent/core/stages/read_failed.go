@@ -16,10 +16,6 @@ import (
 
 // This file decides what follows a failed read. A temporary fault is retried with backoff. A linked record that is not found or is
 // forbidden gets a hold, and is not treated as deleted, because it may only be hidden from the agent's account.
-//
-// Terms: a listing is a system's answer to a poll for changed records. A live edit is a change that a user has just made, as
-// opposed to the work of a backfill or a sweep. A restored record has gone back in time with its system, and its hold
-// (BrakeRestored) asks an operator which values should win.
 
 // MaxUnlinkedReads limits the attempts to read a listed record that is not synced and that the system does not return.
 const MaxUnlinkedReads = 10

@@ -18,9 +18,8 @@ import (
 //
 // A table that keeps a position in its database needs no digests. It has plain links, which are link registers without a digest.
 //
-// To publish a digest is to send it to the hub in the link register. Most systems keep a history of each record's changes. A
-// digest has a history mark, the ID of the newest entry in that history, so that a rebuilt store can tell which changes came
-// later.
+// Most systems keep a history of each record's changes. A digest has a history mark, the ID of the newest entry in that history, so
+// that a rebuilt store can tell which changes came later.
 
 // shadowDigestState is what [Confirm] notes for saveShadowDigest, which runs at the end of the read.
 type shadowDigestState struct {

@@ -75,8 +75,7 @@ func Resolve(p *ResolveInput) (writable bool) {
 		return false
 	}
 	if p.Shadow.IsFollower() {
-		// A follower is a ticket that only receives the status and the comments of another shared record. No delete reaches a
-		// follower, and it has no edits that could conflict.
+		// No delete reaches a follower, and it has no edits that could conflict.
 		return true
 	}
 	// Reconcile applies a delete from another system. It is told whether the record has just come back into scope, and whether an

@@ -19,11 +19,6 @@ import (
 
 // This file has the Write stage, which gives a linked record the pact's values. [WriteFromShadow] is a shortcut that saves the
 // read.
-//
-// Terms: a record's revision is a value that its system changes with each edit, and a conditional write fails if the revision has
-// changed since the read. Unsettled edits are local values that Capture has neither sent nor accepted: they are debounced, because
-// the user may still be typing, or are about to be reverted. A delta is a write that adds to a counter, or adds and removes
-// elements of a set, instead of replacing the value.
 
 // WriteInput is what [Write] reads.
 type WriteInput struct {

@@ -18,12 +18,8 @@ import (
 // read confirms it (succeed). A write that may have happened, as after a timeout, stays open in doubt (doubt). A write that has
 // had no effect is closed, and is then retried or held (fail). [Found] handles the search for a create that is in doubt.
 //
-// Terms: a retry is a new write, planned from a new read after the old write was closed. A repetition sends the same open write
-// again. It is used only for additions to counters, in a system that applies the writes of one correlation key only once. A
-// refusal is the system's answer that a write is invalid or forbidden. A late create is a create that timed out and was given up,
-// but took effect after all. A listing is a system's answer to a poll for changed records. To publish a link is to send it to the
-// hub in the link register, and a plain link is a link without a shadow digest. The variable named in is always the write's
-// intent.
+// A retry is a new write, planned from a new read after the old write was closed. A repetition sends the same open write again. It
+// is used only for additions to counters, in a system that applies the writes of one correlation key only once.
 
 // maxEntryNotFound limits the retries of a change to an entry that reads return but writes do not find.
 // Some systems report a missing permission in that way.

@@ -17,10 +17,6 @@ import (
 // This file finds edited and deleted comments in a system whose listing does not report them. If a user deletes a comment with a
 // password there, the ticket does not appear as changed. The agent therefore reads a few linked records again after a poll, which
 // is called a recheck. A recheck has two batches: records that shared something recently, and all linked records in turn.
-//
-// Terms: a listing is the list of changed records that a poll returns. Content is withdrawn if its author has deleted it or edited
-// it out. An entry link pairs a local comment or file with its shared entry, and CreatedHere is true if the local entry is the
-// original. A detached record is deleted in its system.
 
 const (
 	// recheckPaceMillis is the least time between two rechecks of a system.

@@ -30,8 +30,8 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// Terms: each system has a queue of its own for transfers, which package waits keeps like the queue of another system, under the
-// name table.TransferQueue(system). An entry link pairs a local file with its shared entry, whose ID is called child.
+// Each system has a queue of its own for transfers, which package waits keeps like the queue of another system, under the name
+// table.TransferQueue(system).
 
 // maxTransfersInFlight limits the concurrent transfers per system.
 const maxTransfersInFlight = 2

@@ -7,8 +7,7 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// An erased record is removed at all sites, for example at a customer's request. This file tells which records are erased, and
-// remembers the local keys of their copies.
+// This file tells which records are erased, and remembers the local keys of their copies.
 
 // IsErased reports whether the feed has delivered a tombstone of key's record.
 func IsErased(t *Txn, key crdt.Key) (bool, error) {

@@ -80,9 +80,8 @@ func (t *Txn) ShadowByKey(system string, key connectors.Key) (*shadow.Record, er
 	return t.LoadShadow(system, id)
 }
 
-// IsKnownRevision reports whether the revision of a listed item has already been read. A revision is the system's own version
-// number of a record. A provisional revision never counts as known, because it is a timestamp so coarse that the record may
-// change again without a new revision.
+// IsKnownRevision reports whether the revision of a listed item has already been read. A provisional revision never counts as
+// known, because it is a timestamp so coarse that the record may change again without a new revision.
 func (t *Txn) IsKnownRevision(system string, item connectors.Item) (bool, error) {
 	if item.Revision == "" || item.Provisional {
 		return false, nil

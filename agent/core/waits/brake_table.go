@@ -22,8 +22,7 @@ import (
 // statement's rows as the agent reads them. It disengages once all those rows have been read. Their holds stay until an operator
 // decides, or until the rows are as before.
 //
-// A listing is a poll's list of changed rows. A guard's SettledMillis is the time since which the samples have shown no unread
-// rows of its statement, or 0 while they still do.
+// A guard's SettledMillis is the time since which the samples have shown no unread rows of its statement, or 0 while they still do.
 
 const (
 	// mostRowsPercent is the share of a sample that counts as most rows.

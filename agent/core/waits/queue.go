@@ -22,9 +22,9 @@ import (
 //
 // The scheduler takes items with [NextItem], and every change of an item's place in the queue goes through put.
 //
-// An item is fresh if its record was created or changed recently. A fresh item goes to the front of the backlog. An item backs
-// off while it waits for the retry of a failed call. A revision is the system's own version number of a record. "Stale" here is
-// said of a read whose result may be outdated, and not of a restored store.
+// An item is fresh if its record was created or changed recently. A fresh item goes to the front of the backlog. An item backs off
+// while it waits for the retry of a failed call. "Stale" here is said of a read whose result may be outdated, and not of a restored
+// store.
 
 // MaxStartsPerStep limits the items that one step starts, so that a large feed batch does not cause
 // a large transaction.

@@ -14,8 +14,7 @@ import (
 // This file has the ways to add an item to a system's work queue. Most of them end in [EnqueueItem]. An item is queued at most
 // once, so a further request merges with the earlier request. An item that is backing off after a failure keeps its due time.
 //
-// The backlog is the queue's low-priority lane for bulk loads of unlinked records. An item is issued while its read is in flight.
-// A revision is the system's own version number of a record.
+// An item is issued while its read is in flight.
 
 // EnqueueNow queues an item as due now, unless it is backing off.
 func EnqueueNow(t *txn.Txn, system string, it model.Item) error {

@@ -9,9 +9,8 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 )
 
-// A listing is a system's answer to a poll, with the records that have changed. In a system's state, ListedMillis is the time of
-// the latest complete listing. ProcessedMillis is the time of the latest listing whose unlinked records have all been read, and
-// CheckedMillis is when the queue was last scanned to find that out.
+// In a system's state, ListedMillis is the time of the latest complete listing. ProcessedMillis is the time of the latest listing
+// whose unlinked records have all been read, and CheckedMillis is when the queue was last scanned to find that out.
 
 // maxUnreadWait limits the wait for unread listed records, since one of them may never be readable.
 const maxUnreadWait = time.Hour
