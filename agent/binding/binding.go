@@ -237,7 +237,7 @@ func (b *Binding) LinkOnly() bool { return b.linkOnly || b.readOnly }
 // WriteOnly reports whether the binding is for a system that cannot be read.
 func (b *Binding) WriteOnly() bool { return b.writeOnly }
 
-// Checks has the checks, tests and trials that help the author of a binding.
+// Checks has the checks, tests and previews that help the author of a binding.
 type Checks struct {
 	*Binding
 	// Inputs is set to try a record that is already shared. For each derived field, whose local value a write expression

@@ -162,7 +162,7 @@ func (s sampler) sample(ctx context.Context, pairs formerPairs, out *adminv1.Set
 			continue
 		}
 		out.Read++
-		if trial := b.Checks().TryRecord(&records[i], nil); trial.Restricted || !trial.Matches && !f.Exempt && f.Follows == "" {
+		if mapped := b.Checks().PreviewRecord(&records[i], nil); mapped.Restricted || !mapped.Matches && !f.Exempt && f.Follows == "" {
 			delete(ids, f.Record)
 		}
 	}
@@ -195,13 +195,13 @@ func (pairs formerPairs) notes(hasPartner bool) []string {
 func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors.Record) {
 	out.Read++
 	out.Untimed = out.Untimed || record.Updated.IsZero() && !b.Manual() && len(out.Sends) > 0
-	trial := b.Checks().TryRecord(record, nil)
-	if !trial.Matches || trial.Restricted || b.Manual() || len(out.Sends) == 0 {
+	mapped := b.Checks().PreviewRecord(record, nil)
+	if !mapped.Matches || mapped.Restricted || b.Manual() || len(out.Sends) == 0 {
 		return
 	}
 	out.Shared++
-	trial.Fields = slices.DeleteFunc(trial.Fields, func(t binding.Trial) bool { return !slices.Contains(out.Sends, string(t.Field)) })
-	sample := editor.Describe(trial, connectors.Schema{})
+	mapped.Fields = slices.DeleteFunc(mapped.Fields, func(t binding.FieldPreview) bool { return !slices.Contains(out.Sends, string(t.Field)) })
+	sample := editor.Describe(mapped, connectors.Schema{})
 	isHeld := slices.ContainsFunc(sample.Fields, (*adminv1.FieldPreview).GetHeld)
 	if isHeld {
 		out.Held++

@@ -91,19 +91,19 @@ func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Pro
 	type cause struct{ message, next string }
 	affected, matched := map[cause][]string{}, 0
 	for i := range records {
-		trial := b.Checks().TryRecord(&records[i], nil)
-		if p := trial.MatchProblem; p != nil {
+		mapped := b.Checks().PreviewRecord(&records[i], nil)
+		if p := mapped.MatchProblem; p != nil {
 			key := cause{"match fails: " + p.Message, cmp.Or(p.Suggestion, "correct the condition for sharing")}
-			affected[key] = append(affected[key], trial.Name)
+			affected[key] = append(affected[key], mapped.Name)
 		}
-		if !trial.Matches || trial.Restricted {
+		if !mapped.Matches || mapped.Restricted {
 			continue
 		}
 		matched++
-		for _, t := range trial.Fields {
+		for _, t := range mapped.Fields {
 			if p := t.SendHold; t.IsHeld() {
 				key := cause{fmt.Sprintf("%s: %s: %s", t.Field, p.Code, p.Message), cmp.Or(p.Suggestion, "correct the rule")}
-				affected[key] = append(affected[key], trial.Name)
+				affected[key] = append(affected[key], mapped.Name)
 			}
 		}
 	}

@@ -113,9 +113,9 @@ func (s *Service) try(d *draft, b *binding.Binding, r *connectors.Record, incomi
 	if err != nil {
 		return nil, err
 	}
-	trial := checks.TryRecord(r, received)
-	slices.SortStableFunc(trial.Fields, func(a, b binding.Trial) int { return cmp.Compare(d.rank(a.Field), d.rank(b.Field)) })
-	resp := Describe(trial, connectors.Schema{Fields: d.offered})
+	mapped := checks.PreviewRecord(r, received)
+	slices.SortStableFunc(mapped.Fields, func(a, b binding.FieldPreview) int { return cmp.Compare(d.rank(a.Field), d.rank(b.Field)) })
+	resp := Describe(mapped, connectors.Schema{Fields: d.offered})
 	return resp, s.env.Store.View(func(tx store.Tx) error {
 		sh, err := service.LinkedShadow(tx, b.System(), r.Key)
 		if err != nil {
@@ -169,13 +169,13 @@ func (s *Service) readRecords(ctx context.Context, system System, query recordQu
 	return cached, nil
 }
 
-// Describe returns a trial as text. schema has the labels and formats of the local values, and may be empty.
-func Describe(trial binding.RecordTrial, schema connectors.Schema) *adminv1.RecordPreview {
-	resp := &adminv1.RecordPreview{Record: trial.Name, Matches: trial.Matches, Restricted: trial.Restricted}
-	if trial.MatchProblem != nil {
-		resp.TriggerError = trial.MatchProblem.Message
+// Describe returns a preview as text. schema has the labels and formats of the local values, and may be empty.
+func Describe(mapped binding.RecordPreview, schema connectors.Schema) *adminv1.RecordPreview {
+	resp := &adminv1.RecordPreview{Record: mapped.Name, Matches: mapped.Matches, Restricted: mapped.Restricted}
+	if mapped.MatchProblem != nil {
+		resp.TriggerError = mapped.MatchProblem.Message
 	}
-	for _, t := range trial.Fields {
+	for _, t := range mapped.Fields {
 		out := &adminv1.FieldPreview{
 			Field: string(t.Field), Sends: t.Direction != mapping.Receive, Receives: t.Direction != mapping.Send, Held: t.IsHeld(),
 			Local: displayLocal(schema, t.Local), Sent: t.Shared.ValueName(display(t.Sent)), Received: display(t.Shared.General(t.Received)),

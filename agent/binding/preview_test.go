@@ -12,7 +12,7 @@ import (
 )
 
 // Each expected line has the form: local values -> pact value -> writes.
-func TestTry(t *testing.T) {
+func TestPreviewFields(t *testing.T) {
 	b := sample(t)
 	local := sampleRecord()
 	local["is_urgent"] = value.Text("Maybe")
@@ -20,7 +20,7 @@ func TestTry(t *testing.T) {
 	four, _ := value.ParseDecimal("4")
 	received := map[crdt.Field]value.Value{"effort": value.Text("many"), "hours": four}
 	got := map[crdt.Field]string{}
-	for _, one := range b.Checks().Try(local, received) {
+	for _, one := range b.Checks().PreviewFields(local, received) {
 		row := fmt.Sprintf("%v -> %v -> %v", value.Map(one.Local), one.Sent, value.Map(one.Writes.Map()))
 		if one.Writes == nil {
 			row = fmt.Sprintf("%v -> %v", value.Map(one.Local), one.Sent)

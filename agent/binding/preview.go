@@ -14,8 +14,8 @@ import (
 
 // This file shows a user how a binding would map one record, without changing anything. Previews and checks use it.
 
-// Trial is the result of mapping one field of a record in both directions.
-type Trial struct {
+// FieldPreview is the result of mapping one field of a record in both directions.
+type FieldPreview struct {
 	Field     crdt.Field
 	Position  string // file:line:column
 	Direction mapping.Direction
@@ -27,7 +27,7 @@ type Trial struct {
 	Sent value.Value
 	// SendHold is set if the local value cannot be converted. A warning means a quiet hold.
 	SendHold *Finding
-	// Received is the pact value with which the way back is tried.
+	// Received is the pact value with which the way back is shown.
 	Received value.Value
 	// Writes has the local values to write for Received. It is empty if the record already has the value, and nil if nothing
 	// is received. CreateWrites has the values to write to a new record.
@@ -36,8 +36,8 @@ type Trial struct {
 	ReceiveHold *Finding
 }
 
-// RecordTrial describes how a binding would treat one record. Every preview and check of a record is based on it.
-type RecordTrial struct {
+// RecordPreview describes how a binding would treat one record. The console, the setup and the checks show it.
+type RecordPreview struct {
 	// Name is the record's number, or else its key.
 	Name string
 	// Matches is true if the binding's match selects the record.
@@ -46,29 +46,29 @@ type RecordTrial struct {
 	MatchProblem *model.Problem
 	// Restricted is true if the record is not shared because its system restricts it, as with a private issue.
 	Restricted bool
-	Fields     []Trial
+	Fields     []FieldPreview
 }
 
-// TryRecord is like Try for a whole record, which it reads as the agent does.
-func (b Checks) TryRecord(rec *connectors.Record, received map[crdt.Field]value.Value) RecordTrial {
+// PreviewRecord is like PreviewFields for a whole record, which it reads as the agent does.
+func (b Checks) PreviewRecord(rec *connectors.Record, received map[crdt.Field]value.Value) RecordPreview {
 	rec = b.WithNumberAndURL(rec)
-	t := RecordTrial{Name: cmp.Or(rec.Number, string(rec.Key)), Restricted: b.IsRestricted(rec)}
+	t := RecordPreview{Name: cmp.Or(rec.Number, string(rec.Key)), Restricted: b.IsRestricted(rec)}
 	t.Matches, t.MatchProblem = b.InScope(rec.Fields)
 	b.Binding = b.ForRecord(rec).(*Binding)
-	t.Fields = b.Try(rec.Fields, received)
+	t.Fields = b.PreviewFields(rec.Fields, received)
 	return t
 }
 
 // IsHeld reports whether the field would wait for an operator instead of being sent.
-func (t *Trial) IsHeld() bool { return t.SendHold != nil && !t.SendHold.Warning }
+func (t *FieldPreview) IsHeld() bool { return t.SendHold != nil && !t.SendHold.Warning }
 
-// Try maps each field of a record to the pact and back. For the way back, it uses the field's value in received, or else the
-// shared value in b.Inputs. If neither has the field, it uses the value that it has just read from local.
-func (b Checks) Try(local map[string]value.Value, received map[crdt.Field]value.Value) []Trial {
-	out := make([]Trial, 0, len(b.names))
+// PreviewFields maps each field of a record to the pact and back. For the way back, it uses the field's value in received, or else
+// the shared value in b.Inputs. If neither has the field, it uses the value that it has just read from local.
+func (b Checks) PreviewFields(local map[string]value.Value, received map[crdt.Field]value.Value) []FieldPreview {
+	out := make([]FieldPreview, 0, len(b.names))
 	for _, name := range b.names {
 		r := b.fields[name]
-		t := Trial{Field: name, Shared: r.Field, Position: RulePosition(b.Binding, name), Direction: r.Direction, Local: map[string]value.Value{}}
+		t := FieldPreview{Field: name, Shared: r.Field, Position: RulePosition(b.Binding, name), Direction: r.Direction, Local: map[string]value.Value{}}
 		for _, l := range r.Locals {
 			if v, ok := local[l]; ok {
 				t.Local[l] = v
