@@ -12,8 +12,9 @@ build: ## build bin/entente
 	go build -o bin/entente ./cmd/entente
 
 # "go run" would report Ctrl-C as a failure. Like it, this build does not depend on a working git.
+# Without symbols, as in a release, linking takes half the time.
 run: ## sync a Jira simulator with a ServiceNow simulator, in one process, with a tour
-	@go build -buildvcs=false -o bin/entente ./cmd/entente
+	@go build -buildvcs=false -ldflags='-s -w' -o bin/entente ./cmd/entente
 	@bin/entente dev
 
 # Less frequent garbage collection saves a tenth of the time, much of it in the linker.
@@ -23,10 +24,8 @@ test: ## the tests that need only Go
 check: ## the gate that every change must pass: lint, budget, generated code, test, and three runs of entente up (Debian, root)
 	.ci/run
 
-SUITES ?= short contract race servers
-
-verify: ## the gate, the vendors' contracts, the race detector and the short pass with real servers (Debian, root)
-	.ci/run $(SUITES)
+verify: ## the gate, the race detector, the short pass with real servers, and the vendors' contracts if present (Debian, root)
+	.ci/run --verify
 
 lint: ## run the linters and check the protobuf schemas
 	.ci/tool golangci-lint run ./...

@@ -31,7 +31,7 @@ jobs:
       fail-fast: false
       matrix:
         target:
-          - verify SUITES='short race servers' # without contract, which needs files that we may not redistribute
+          - verify # leaves out the suite contract, which needs files that we may not redistribute
           - e2e SUITE=browser
           - e2e SUITE=deploy
     runs-on: ubuntu-24.04

@@ -44,9 +44,13 @@ func TestEverySuiteRunsInAWorkflow(t *testing.T) {
 	for _, suite := range suites {
 		switch name := suite[1]; name {
 		case "up": // the gate runs it
+		case "short", "race", "servers":
+			if !regexp.MustCompile(`- verify\s`).Match(scheduled) {
+				t.Errorf("scheduled.yml does not run make verify, which has the suite %s", name)
+			}
 		case "contract": // it needs files that we may not redistribute
 		default:
-			if !regexp.MustCompile(`SUITE=` + name + `\s|SUITES='[^']*\b` + name + `\b`).Match(scheduled) {
+			if !regexp.MustCompile(`SUITE=` + name + `\s`).Match(scheduled) {
 				t.Errorf("scheduled.yml does not run the suite %s", name)
 			}
 		}
