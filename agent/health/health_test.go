@@ -2,6 +2,7 @@ package health_test
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/goldentest"
 	"github.com/entente-sync/entente/proto/problem"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -95,6 +97,7 @@ func (a *agent) report(code, instance string) {
 }
 
 func TestABreakageIsOneProblemWithItsCauseWithinThreeMinutes(t *testing.T) {
+	var texts []string
 	for name, c := range map[string]struct {
 		change      func(*agent)
 		want, cause string
@@ -202,7 +205,12 @@ func TestABreakageIsOneProblemWithItsCauseWithinThreeMinutes(t *testing.T) {
 		if summarize(list) != c.want || !strings.Contains(problem.Cause(list[0]), c.cause) || list[0].Since.AsTime().After(start.Add(70*time.Second)) {
 			t.Errorf("%s: got %v, want %s about %q", name, list, c.want, c.cause)
 		}
+		for _, p := range list {
+			texts = append(texts, fmt.Sprintf("%s: %s: %s\n  %s\n", name, p.Code, p.Message, p.Remedy))
+		}
 	}
+	slices.Sort(texts)
+	goldentest.Check(t, "testdata/problems.txt", strings.Join(texts, ""))
 }
 
 func TestAnOrdinaryWaitIsVisibleAndGreen(t *testing.T) {

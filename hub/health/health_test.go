@@ -3,6 +3,7 @@ package health
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/state"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/goldentest"
 	"github.com/entente-sync/entente/proto/problem"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -120,6 +122,7 @@ var conditions = map[string]struct {
 }
 
 func TestEvaluate(t *testing.T) {
+	var texts []string
 	for name, c := range conditions {
 		if c.later == "" {
 			c.later = c.first
@@ -135,9 +138,12 @@ func TestEvaluate(t *testing.T) {
 				if p.Message == "" || p.Remedy == "" || p.Since == nil || c.first != "" && p.Since.AsTime().After(start) {
 					t.Errorf("%s, day %d: no message, no remedy or a late start: %v", name, i, p)
 				}
+				texts = append(texts, fmt.Sprintf("%s: %s\n  %s\n", p.Code, p.Message, p.Remedy))
 			}
 		}
 	}
+	slices.Sort(texts)
+	goldentest.Check(t, "testdata/problems.txt", strings.Join(slices.Compact(texts), ""))
 }
 
 func TestCheck(t *testing.T) {

@@ -2,6 +2,8 @@ package daemon_test
 
 import (
 	"errors"
+	"fmt"
+	"net"
 	"os"
 	"strings"
 	"testing"
@@ -9,6 +11,9 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/config"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/identity/agenttoken"
+	"github.com/entente-sync/entente/proto/platform/goldentest"
 )
 
 // loadHub loads a hub node's file with further keys. The files of its CA are empty.
@@ -57,6 +62,28 @@ func TestListenNamesTheKeyOfAnAddressInUse(t *testing.T) {
 	if err := errors.Join(h.Config.AgentListener.Close(), h.Config.NodeListener.Close()); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestAdviceAtTheStart(t *testing.T) {
+	var got strings.Builder
+	for _, code := range []string{"token.used", "token.invalid", "enroll.wrong_hub", "hub.unreachable"} {
+		err := daemon.ExplainJoin(&adminrpc.Error{Code: code, Message: "timeout"}, agenttoken.Token{Addresses: []string{"hub.example:443"}})
+		fmt.Fprintln(&got, err)
+	}
+	got.WriteString(daemon.AdviceDir + "\n")
+	busy, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer busy.Close()
+	t.Run("listen", func(t *testing.T) { // loadHub changes the directory
+		h := loadHub(t, "")
+		for _, h.Agents = range []string{busy.Addr().String(), "127.0.0.1:65536"} {
+			text := fmt.Sprint(daemon.ListenHub(h))
+			fmt.Fprintln(&got, text[strings.LastIndex(text, "(")+1:len(text)-1]) // the cause is in the operating system's words
+		}
+	})
+	goldentest.Check(t, "testdata/advice.txt", got.String())
 }
 
 func TestHubListensForWebhooks(t *testing.T) {
