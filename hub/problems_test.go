@@ -59,8 +59,8 @@ func TestEverySurfaceNamesALowDisk(t *testing.T) {
 	node := c.Nodes()[0]
 	h := node.Hub()
 	hubtest.Eventually(t, "a leader", func() bool { return h.Status().Leading })
-	const want = "the disk of node n1 is almost full"
-	if code, body := readyz(h); code != http.StatusServiceUnavailable || !strings.Contains(body, want) || strings.Contains(body, "catching up") {
+	const want = string(wire.ReasonHubDiskLow)
+	if code, body := readyz(h); code != http.StatusServiceUnavailable || !strings.Contains(body, want) || strings.Contains(body, "member.behind") {
 		t.Errorf("/readyz: %d %s", code, body)
 	}
 	if _, err := c.Client(node, acme).Handshake(t.Context(), wire.HandshakeRequest{Protocol: wire.Protocol}); wire.ReasonOf(err) != wire.ReasonHubDiskLow {

@@ -175,6 +175,24 @@ func (s *Server) Try(args ...string) (string, error) {
 	return string(out), err
 }
 
+// NoItems is a pattern for the output of a list with --json, if the list is empty.
+const NoItems = `(?m)^\[\]$`
+
+// CheckInbox returns an error unless "entente inbox" lists no items with the given flags.
+func (s *Server) CheckInbox(flags ...string) error {
+	out, err := s.Exec(s.tb.Context(), append([]string{"inbox", "--json"}, flags...)...)
+	if err != nil {
+		return err
+	}
+	if out != "[]\n" {
+		return fmt.Errorf("the inbox has %.6000s", out)
+	}
+	return nil
+}
+
+// CheckNoHolds returns an error if a change waits in the inbox, even quietly.
+func (s *Server) CheckNoHolds() error { return s.CheckInbox("--all", "--kind=change,approval") }
+
 // API returns a client for the admin API of an agent whose data is in the default place.
 func (s *Server) API() *admin.API { return admin.NewClient(filepath.Join(s.Dir, "data", "admin.sock")) }
 

@@ -49,12 +49,23 @@ func Eventually(tb testing.TB, what string, check func() error) {
 // Until is Eventually for a condition that has no reason to report.
 func Until(tb testing.TB, what string, ok func() bool) {
 	tb.Helper()
-	Eventually(tb, what, func() error {
+	Eventually(tb, what, errorUnless(ok))
+}
+
+// Reaches reports whether ok becomes true within limit. It is for a caller that describes the failure itself.
+func Reaches(limit time.Duration, ok func() bool) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	return Await(ctx, errorUnless(ok)) == nil
+}
+
+func errorUnless(ok func() bool) func() error {
+	return func() error {
 		if !ok() {
 			return errors.New("still false")
 		}
 		return nil
-	})
+	}
 }
 
 // Sleep waits for d, and returns the cause if ctx ends first.

@@ -166,8 +166,7 @@ func (c *conversation) verify(agents ...*rig.Server) {
 	c.t.Helper()
 	for _, agent := range agents {
 		agent.Entente("verify")
-		await(c.t, agent, "Nothing needs you", "inbox", "--all", "--kind=change,approval", "-o=wide")
-		await(c.t, agent, "Nothing needs you", "inbox", "--kind=conflict")
+		rig.Eventually(c.t, "an empty inbox", func() error { return errors.Join(agent.CheckNoHolds(), agent.CheckInbox("--kind=conflict")) })
 		c.t.Log(agent.Entente("status", "--details"))
 	}
 	c.await()

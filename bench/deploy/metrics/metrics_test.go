@@ -5,6 +5,7 @@ package metrics
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -83,7 +84,7 @@ func TestAnIdleAgentSeesItsPartnerFail(t *testing.T) {
 	globex.is("system_up"+ofTracker, 0)
 	acme.is("partner_syncing"+ofGlobex, 0)
 	acme.is("partner_connected"+ofGlobex, 1)
-	if out := acme.Entente("status", "--details"); !strings.Contains(out, "globex is connected but does not sync") {
+	if out := acme.Entente("status", "--details"); !regexp.MustCompile(`globex .*partner\.not_syncing`).MatchString(out) {
 		t.Errorf("the status does not mention the partner's system:\n%s", out)
 	}
 	p.Globex.System.Start()
@@ -93,7 +94,7 @@ func TestAnIdleAgentSeesItsPartnerFail(t *testing.T) {
 	globex.hasProblem("agent.revoked", "critical")
 	globex.is("hub_connected", 0)
 	acme.is("partner_connected"+ofGlobex, 0)
-	if out := acme.Entente("status", "--details"); !strings.Contains(out, "globex is not connected to the hub (partner.offline, since ") {
+	if out := acme.Entente("status", "--details"); !regexp.MustCompile(`globex .*\(partner\.offline, since `).MatchString(out) {
 		t.Errorf("the status does not mention the partner's agent:\n%s", out)
 	}
 }

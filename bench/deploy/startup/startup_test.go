@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/cmd/entente/daemon"
 )
 
 // badStart is one mistake, and the command that must refuse it.
@@ -31,8 +32,8 @@ type badStart struct {
 }
 
 const (
-	inUse      = `: cannot listen on 127.0.0.1:\d+: .*in use \(stop the process`
-	unwritable = `: cannot write to .*(not a directory|permission denied).*give the process's user write access`
+	inUse      = `: .*127.0.0.1:\d+: .*in use \(.+\)`
+	unwritable = `: .*(not a directory|permission denied).*` + daemon.AdviceDir
 	newer      = `data.newer: /dir: \S*data\S*: .*newer.*format \d, but this version supports \d.*nothing was changed; run the newer version`
 	unreadable = `: cannot be read: open \S+: no such file.*create the file`
 	addresses  = " --nodes 127.0.0.1:1 --agents 127.0.0.1:2"
@@ -45,7 +46,7 @@ var badHubStarts = []badStart{
 	{name: "WebSocket port", pattern: `listen: \{`, text: "listen: {websocket: BUSY, ", exit: 3, want: "/listen/websocket" + inUse},
 	{name: "relay port", text: `webhook_relay: {listen: BUSY, public_url: "https://hub.example"}`, exit: 3, want: "/webhook_relay/listen" + inUse},
 	{name: "metrics port", pattern: `(?m)^metrics: .*`, text: "metrics: BUSY", exit: 3, want: "/metrics" + inUse},
-	{name: "foreign address", pattern: `(?m)^metrics: .*`, text: "metrics: 192.0.2.1:9443", exit: 3, want: "/metrics: .*use an address of this machine"},
+	{name: "foreign address", pattern: `(?m)^metrics: .*`, text: "metrics: 192.0.2.1:9443", exit: 3, want: `start.listen: /metrics: .*192.0.2.1:9443.* \(.+\)`},
 	{name: "socket", text: "admin: SOCKET", exit: 3, want: "hub.yaml.*/admin: another hub node is listening on .*stop it"},
 	{name: "socket directory", text: "admin: ca/ca.crt/admin.sock", exit: 3, want: "/admin" + unwritable},
 	{name: "below a file", pattern: "dir: data", text: "dir: ca/ca.crt/data", exit: 3, want: `hub.yaml:3:\d+: start.directory: /dir` + unwritable},

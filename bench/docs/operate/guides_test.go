@@ -126,7 +126,8 @@ func (d *demo) runConflictsAndUndo() {
 			awaitTitle("Export is slow (Globex)")
 		},
 		"the conflict is resolved at both sites": func() {
-			awaitAtBothSites("Nothing needs you")
+			d.awaitNone("conflict")
+			d.awaitNone("conflict" + d.globex)
 			awaitTitle("Export is slow (Acme)")
 		},
 		"the history is short": func() { d.page.Set("as-of 1h", "as-of 1ms") },

@@ -41,7 +41,7 @@ func TestQuickstart(t *testing.T) {
 			jira.Edit(issue, page.Fields{"status": "Done"})
 			zendesk.Await(`"status":"(new|open)"`, `Fixed in 2.1[^}]*"Internal":true`, `is now Done[^}]*"Internal":true`, "OPS-2")
 			jira.Await("Export is slow", `"Links":\[.*/tickets/2`)
-			shell.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you") // not for the ticket without tags either
+			shell.Await("entente inbox --all --kind change,approval --json", rig.NoItems) // not for the ticket without tags either
 			shell.Await("entente record why zendesk:2 title", `is "Export is slow"`)
 			checkRestartWithMetrics(t, p)
 		},
@@ -49,7 +49,7 @@ func TestQuickstart(t *testing.T) {
 			zendesk.Edit(zendesk.Await("Export is very slow"), page.Fields{"status": "closed"})
 			jira.Edit(jira.Await("Export is very slow", "Zendesk #2 is closed and cannot be reopened"), page.Fields{"comment": "Also fixed in 2.0.3"})
 			jira.Await("Export is very slow", "comment was not sent")
-			shell.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
+			shell.Await("entente inbox --all --kind change,approval --json", rig.NoItems)
 		},
 	})
 	checkTickets(t, jira, 2, "Reset my password", "May cancel", "escalate")

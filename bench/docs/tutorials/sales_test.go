@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/bench/docs/page"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestSalesAndMarketing(t *testing.T) {
@@ -61,7 +62,7 @@ func TestSalesAndMarketing(t *testing.T) {
 	if a, b := contacts.Rows(), members.Rows(); len(a) != 4 || len(b) != 4 {
 		t.Errorf("want four people in each system, got %v and %v", a, b)
 	}
-	p.Terminal("main").Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
+	p.Terminal("main").Await("entente inbox --all --kind change,approval --json", rig.NoItems)
 	checkOperatorCommands(t, p.Terminal("main"), salesforce, adaContact)
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/docs/page"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // To show that something is not shared, these tests create it before something that is, and wait
@@ -57,7 +58,7 @@ func TestTwoServiceDesks(t *testing.T) {
 	globex.Await("entente inbox show value.unmapped", `(?s)is paired with “Lowest”.*HELP-2`)
 	globex.Write(file, strict)
 	serviceNow.Await(title, `"priority":"4 - Low"`)
-	globex.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
+	globex.Await("entente inbox --all --kind change,approval --json", rig.NoItems)
 }
 
 func TestProviderToCustomers(t *testing.T) {

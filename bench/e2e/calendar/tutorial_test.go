@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/bench/docs/page"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 )
 
@@ -21,5 +22,5 @@ func TestTutorial(t *testing.T) {
 			}
 		},
 	})
-	p.Terminal("acme").Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
+	p.Terminal("acme").Await("entente inbox --all --kind change,approval --json", rig.NoItems)
 }

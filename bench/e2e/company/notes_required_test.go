@@ -3,10 +3,11 @@
 package company_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/wording"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -14,7 +15,7 @@ func TestEmptyRequiredFieldGetsANote(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {edits: true}"}, site{})
 	acme, globex := all[0], all[1]
 	acme.System.Create("ana", map[string]value.Value{"status": value.Text("open")}, time.Time{})
-	awaitNote(t, acme, "title is required", "not shared with Globex until you fill it in")
+	awaitNote(t, acme, rig.Text(wording.Required("title", wording.Company("globex"), false)))
 	waitIdle(all...)
 	if keys := globex.System.Keys(); len(keys) > 0 {
 		t.Errorf("globex has the tickets %v, want none", keys)
@@ -26,7 +27,5 @@ func TestEmptyRequiredFieldGetsANote(t *testing.T) {
 	if err := acme.System.Edit("ana", "1", map[string]value.Value{"title": value.Null()}, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
-	if note := awaitNote(t, acme, "keeps its previous value", "title is required"); strings.Contains(note.Body, "not shared") {
-		t.Errorf("the note wrongly describes the ticket as not shared:\n%s", note.Body)
-	}
+	awaitNote(t, acme, rig.Text(wording.Required("title", wording.Company("globex"), true)))
 }

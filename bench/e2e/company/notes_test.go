@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -117,7 +118,7 @@ func commentsWith(c *rig.Company, text string) (found []connectors.Entry) {
 	for _, key := range c.System.Keys() {
 		rec, _ := c.System.Get(key)
 		for _, e := range rec.Comments() {
-			if strings.Contains(e.Body, text) {
+			if rig.Shows(e.Body, text) {
 				found = append(found, e)
 			}
 		}
@@ -125,17 +126,26 @@ func commentsWith(c *rig.Company, text string) (found []connectors.Entry) {
 	return found
 }
 
-// awaitNote returns the first comment that contains all the texts.
-func awaitNote(t *testing.T, c *rig.Company, texts ...string) connectors.Entry {
+// awaitNote returns the first comment that shows a text; see [rig.Shows].
+func awaitNote(t *testing.T, c *rig.Company, text string) connectors.Entry {
 	t.Helper()
-	rig.Until(t, "a note with "+texts[0], func() bool { return len(commentsWith(c, texts[0])) > 0 })
-	note := commentsWith(c, texts[0])[0]
-	for _, text := range texts {
-		if !strings.Contains(note.Body, text) {
-			t.Errorf("the note lacks %q:\n%s", text, note.Body)
+	rig.Eventually(t, "a note with "+text, func() error {
+		if len(commentsWith(c, text)) == 0 {
+			return fmt.Errorf("the comments are %+v", commentsWith(c, ""))
 		}
-	}
-	return note
+		return nil
+	})
+	return commentsWith(c, text)[0]
+}
+
+// anasEdit describes the edit of a field, for a function of package wording.
+func anasEdit(field, text string) wording.Change {
+	return wording.Change{By: "ana", Field: field, Text: text}
+}
+
+// unmappedPriority is the note about the priority "high", which notesBinding does not map.
+func unmappedPriority(to string) string {
+	return rig.Text(wording.NotSent(wording.Change{Field: "priority", Text: "high"}, wording.Company(to), wording.Unmapped))
 }
 
 // requireComments checks the number of comments at each company. It first syncs a probe comment
@@ -178,7 +188,7 @@ func TestPartnerLinksInEachForm(t *testing.T) {
 	acme, globex, initech := all[0], all[1], all[2]
 	share(t, "Printer", all...)
 
-	if note := awaitNote(t, acme, "Copied to Globex T-1 and Initech T-1."); !note.Internal {
+	if note := awaitNote(t, acme, wording.Linked(wording.CopiedTo, append(rig.Tickets("globex", "T-1"), rig.Ticket("initech", "T-1")))); !note.Internal {
 		t.Error("the note is public")
 	}
 	note := awaitNote(t, globex, " T-1.")
@@ -208,7 +218,7 @@ func TestUnnamedSiteIsShownAsItsSystem(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {links: true, edits: true}\non_change: [{field: status, note: '{$site} has moved it'}]"}, site{name: "local"})
 	acme, unnamed := all[0], all[1]
 	share(t, "Printer", all...)
-	awaitNote(t, acme, "Copied to Tracker T-1.")
+	awaitNote(t, acme, wording.Linked(wording.CopiedTo, rig.Tickets("tracker", "T-1")))
 	if _, err := unnamed.System.AddComment("bo", "1", "Hello", false, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
@@ -223,14 +233,14 @@ func TestUnnamedSiteIsShownAsItsSystem(t *testing.T) {
 	edit(t, unnamed, "1", "title", "Bo's title")
 	rig.Until(t, "the edit is sent", func() bool { return unnamed.Status().Systems[0].Sent > sent })
 	acme.Run()
-	awaitNote(t, acme, "Someone in Tracker", "Kept from Tracker")
+	awaitNote(t, acme, rig.Text(wording.Replaced(anasEdit("title", "Ana's title"), wording.System("Tracker"), "Bo's title")))
 }
 
 func TestLostEditGetsOneNoteThatNeverSyncs(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {links: true, edits: true}"}, site{binding: "notes: {edits: true}"})
 	acme, globex := all[0], all[1]
 	share(t, "Printer", all...)
-	awaitNote(t, acme, "Copied to Globex")
+	awaitNote(t, acme, wording.Linked(wording.CopiedTo, rig.Tickets("globex", "T-1")))
 
 	acme.Stop()
 	acme.System.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
@@ -239,7 +249,7 @@ func TestLostEditGetsOneNoteThatNeverSyncs(t *testing.T) {
 	edit(t, globex, "1", "title", "Bo's title")
 	rig.Until(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
 	acme.Run()
-	note := awaitNote(t, acme, "was replaced", "ana's change to title", "Ana's title", "Kept from Globex", "Bo's title", "enter it again")
+	note := awaitNote(t, acme, rig.Text(wording.Replaced(anasEdit("title", "Ana's title"), wording.Company("globex"), "Bo's title")))
 	requireComments(t, all, 2, 0)
 
 	acme.Stop()
@@ -292,7 +302,9 @@ func TestUnsharedTicketGetsANoteAtThePartner(t *testing.T) {
 	acme, globex := all[0], all[1]
 	share(t, "Printer", all...)
 	for round := 1; round <= 2; round++ {
-		for _, step := range [][2]string{{"Private", "Acme T-1 is no longer synced"}, {"Printer", "Synced with Acme T-1 again"}} {
+		for _, step := range [][2]string{
+			{"Private", wording.Ended(rig.Ticket("acme", "T-1"), wording.Unshared, true)}, {"Printer", wording.Resumed(rig.Tickets("acme", "T-1"))},
+		} {
 			edit(t, acme, "1", "title", step[0])
 			rig.Until(t, "a note with "+step[1], func() bool { return len(commentsWith(globex, step[1])) == round })
 			globex.Stop()
@@ -313,7 +325,7 @@ func TestDisputedEditGetsOneNote(t *testing.T) {
 	edit(t, globex, "1", "status", "done")
 	rig.Until(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
 	acme.Run()
-	awaitNote(t, acme, "needs a decision", "waiting", "done")
+	awaitNote(t, acme, rig.Text(wording.Disputed(anasEdit("status", "waiting"), wording.Company("globex"), "done")))
 	edit(t, acme, "1", "status", "done") // as the note advises
 	rig.Until(t, "the conflict ends", func() bool { return acme.Status().Holds == 0 })
 	waitIdle(all...)
@@ -332,11 +344,11 @@ func TestHeldEditGetsOneNote(t *testing.T) {
 	share(t, "Printer", all...)
 	acme.System.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
 	edit(t, acme, "1", "priority", "high")
-	awaitNote(t, acme, "change to priority was not sent", "high", "Choose another value")
+	awaitNote(t, acme, unmappedPriority("globex"))
 	if _, err := acme.System.AddAttachment("ana", "1", "dump.zip", []byte("more than ten bytes"), false, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
-	awaitNote(t, acme, "ana's file dump.zip was not sent to Globex", "too large")
+	awaitNote(t, acme, rig.Text(wording.NotSent(wording.Change{By: "ana", File: "dump.zip"}, wording.Company("globex"), wording.TooLarge)))
 
 	retryHolds(t, acme)
 	requireComments(t, all, 2, 0)
@@ -378,7 +390,7 @@ func TestManyHoldsOfOneCauseGetFewNotes(t *testing.T) {
 	waitIdle(acme)
 	retryHolds(t, acme)
 	awaitHolds()
-	if n := len(commentsWith(acme, "was not sent")); n != limit {
+	if n := len(commentsWith(acme, unmappedPriority("globex"))); n != limit {
 		t.Errorf("%d notes, want %d", n, limit)
 	}
 }
@@ -397,7 +409,7 @@ func TestRefusedNoteOpensNoHoldAndIsRetriedOnRequest(t *testing.T) {
 	}
 	acme.System.SetFaults()
 	requireSync(t, acme, "T-1", adminv1.SyncRecordResponse_STATE_REFRESHED)
-	awaitNote(t, acme, "Copied to Globex")
+	awaitNote(t, acme, wording.Linked(wording.CopiedTo, rig.Tickets("globex", "T-1")))
 }
 
 func TestPublicNotesNeedAnOptInAndNeverSync(t *testing.T) {
@@ -409,8 +421,8 @@ func TestPublicNotesNeedAnOptInAndNeverSync(t *testing.T) {
 		edit(t, c, "1", "priority", "high")
 		rig.Until(t, "the edit is held", func() bool { return c.Status().Holds == 1 })
 	}
-	awaitNote(t, all[1], "Copied from Acme")
-	awaitNote(t, all[1], "was not sent")
+	awaitNote(t, all[1], wording.Linked(wording.CopiedFrom, rig.Tickets("acme", "T-1")))
+	awaitNote(t, all[1], unmappedPriority("acme"))
 	requireComments(t, all, 0, 2)
 	all[1].Stop()
 	all[1].LoseDisk()
@@ -424,7 +436,7 @@ func TestSystemThatOnlyStaffReadGetsNotesWithoutInternalComments(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {edits: true}", system: system}, site{system: withoutInternalComments()})
 	share(t, "Printer", all...)
 	edit(t, all[0], "1", "priority", "high")
-	awaitNote(t, all[0], "was not sent to Globex")
+	awaitNote(t, all[0], unmappedPriority("globex"))
 	requireComments(t, all, 1, 0)
 }
 

@@ -137,10 +137,8 @@ func (w *world) table() (rows string) {
 // await waits until get returns a text that matches.
 func (w *world) await(get func() string, matches func(got, want string) bool, want string) {
 	w.t.Helper()
-	for deadline := time.Now().Add(rig.Timeout); !matches(get(), want); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			w.t.Fatalf("got %q, want %q\nholds: %s\nproblems: %s", get(), want, w.holds(), w.problems())
-		}
+	if !rig.Reaches(rig.Timeout, func() bool { return matches(get(), want) }) {
+		w.t.Fatalf("got %q, want %q\nholds: %s\nproblems: %s", get(), want, w.holds(), w.problems())
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // table is a table of the source, as its catalog describes it.
@@ -186,8 +188,7 @@ func awaitEqual(t *testing.T, stage string, tables []*table, a, b *site) {
 		compared := time.Now()
 		c := compare(tables, a, b)
 		if c.differing == 0 {
-			holds := a.reportHolds() + b.reportHolds()
-			if strings.Count(holds, "Nothing needs you") == 2 {
+			if a.agent.CheckNoHolds() == nil && b.agent.CheckNoHolds() == nil {
 				t.Logf("%s: %d tables, %d rows, %d cells, 0 differing, 0 holds, after %.0f s", stage, len(tables), c.rows, c.cells, time.Since(began).Seconds())
 				return
 			}
@@ -206,9 +207,7 @@ func awaitEqual(t *testing.T, stage string, tables []*table, a, b *site) {
 // await waits until get returns want.
 func (s *site) await(what, want string, get func() string) {
 	s.t.Helper()
-	for began := time.Now(); get() != want; time.Sleep(500 * time.Millisecond) {
-		if time.Since(began) > patience {
-			s.t.Fatalf("site %s: %s: got %q, want %q\n%s", s.name, what, get(), want, s.reportHolds()+s.report("status", "--details"))
-		}
+	if got := ""; !rig.Reaches(patience, func() bool { got = get(); return got == want }) {
+		s.t.Fatalf("site %s: %s: got %q, want %q\n%s", s.name, what, got, want, s.reportHolds()+s.report("status", "--details"))
 	}
 }

@@ -3,6 +3,7 @@
 package data_test
 
 import (
+	"errors"
 	"fmt"
 	"net/http/httptest"
 	"strings"
@@ -93,8 +94,8 @@ func copyCRM(t *testing.T, d simkit.Definition, objects, kind string, connect se
 				people[r.Fields["last_name"].AsText()] += companies[r.Fields["company"].AsText()]
 			}
 		})
-		if holds := crm.reportHolds() + db.reportHolds(); people["King"] != "O'Neil & Sons" || people["Turing"] != "Bletchley" || strings.Count(holds, "Nothing needs you") != 2 {
-			return fmt.Errorf("the contacts are %v\n%s", people, holds)
+		if holds := errors.Join(crm.agent.CheckNoHolds(), db.agent.CheckNoHolds()); people["King"] != "O'Neil & Sons" || people["Turing"] != "Bletchley" || holds != nil {
+			return fmt.Errorf("the contacts are %v\n%w", people, holds)
 		}
 		return nil
 	})

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 var alwaysAllow = regexp.MustCompile(`entente (inbox resolve \w+ always --confirm \w+)`)
@@ -37,13 +39,8 @@ func TestMassEditTowardAPartner(t *testing.T) {
 	// An approval that is given as early as possible covers the statement.
 	approve := func(flags func(preview string) []string) {
 		t.Helper()
-		for began := time.Now(); time.Since(began) < patience; time.Sleep(10 * time.Millisecond) {
-			if len(a.brakes()) > 0 {
-				a.entente(flags(a.entente("inbox", "show", "brake.change_out"))...)
-				return
-			}
-		}
-		t.Fatal("the brake has not engaged")
+		rig.Until(t, "the brake", func() bool { return len(a.brakes()) > 0 })
+		a.entente(flags(a.entente("inbox", "show", "brake.change_out"))...)
 	}
 	a.exec("UPDATE scores SET x = 2")
 	approve(func(preview string) []string {

@@ -130,7 +130,7 @@ func (l *lostStore) wantRecovered(want map[int]string) {
 	l.globex.agent.Up()
 	l.wantRows(want)
 	awaitEqual(l.t, "after the loss", l.tables, l.acme, l.globex)
-	wantText(l.t, l.globex.entente("inbox", "--all", "--kind=change,approval", "-o=wide"), "Nothing needs you")
+	rig.Must(l.t, l.globex.agent.CheckNoHolds())
 	wantText(l.t, rig.Conflicts(l.t, l.acme.agent.API()), "no conflicts")
 	// Whether globex's user has also set the name of row 6 is unknown.
 	if conflicts := rig.Conflicts(l.t, l.globex.agent.API()); strings.Count(conflicts, " name ") != 1 || strings.Contains(conflicts, " stock ") {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/bench/rig"
 )
 
@@ -72,7 +73,7 @@ func TestSourceOfACopyIsOnlyRead(t *testing.T) {
 		a.administer("CREATE TABLE t (id " + generatedKey[a.kind] + ", v text); INSERT INTO t (v) VALUES ('a'), ('b'), ('c'); " + triggers[a.kind])
 		statements, output := createSync(a, b, a.name, b.name, "--template", "copy")
 		wantNoText(t, statements[a.name], "INSERT", "UPDATE", "DELETE", "TRIGGER", "SEQUENCE", "AUTO_INCREMENT", "session_replication_role", "CREATE SCHEMA")
-		wantNoText(t, statements[a.name]+statements[b.name]+output, "auto_increment_increment", "cannot be kept apart", "quiet")
+		wantNoText(t, statements[a.name]+statements[b.name]+output, "auto_increment_increment", tables.Inseparable, "quiet")
 		b.awaitRow("t WHERE id = 3")
 		b.exec("INSERT INTO t (v) VALUES ('local')")
 		a.exec("INSERT INTO t (v) VALUES ('d'); UPDATE t SET v = 'e' WHERE id = 1; DELETE FROM t WHERE id = 2")

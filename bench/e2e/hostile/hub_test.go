@@ -167,20 +167,20 @@ func TestHostileOperator(t *testing.T) {
 		l, operator := w.ledger(), initech.impersonate()
 		d := l.Draft(l.Active().Pact)
 		d.Agents[len(d.Agents)-1] = operator.id.Public()
-		wantRefusal(t, operator.pacts.Append(t.Context(), pactName, l.Propose(operator.id, d, time.Now().UnixMilli())), "ledger.succession", "another site name")
+		wantRefusal(t, operator.pacts.Append(t.Context(), pactName, l.Propose(operator.id, d, time.Now().UnixMilli())), "ledger.succession", explained)
 	})
 	w.attack("writes with a certificate that it made for a member", func(t *testing.T) {
 		operator := initech.impersonate()
 		check(t, operator.publish(operator.write(summary, "forged")))
 		for _, s := range w.honest {
-			s.awaitHold(t, "op.forged", `"initech/main"`, "Report it to the hub's operator")
+			s.awaitHold(t, "op.forged", `"initech/main"`, explained)
 		}
 	})
 	// The hub believes that a newer copy of the agent has started, and refuses the ops of the real one.
 	w.attack("writes in the name of an agent that is running", func(t *testing.T) {
 		operator := acme.impersonate()
 		check(t, operator.publish(operator.write(price, "0")))
-		globex.awaitHold(t, "op.forged", `"acme/main"`, "Report it to the hub's operator")
+		globex.awaitHold(t, "op.forged", `"acme/main"`, explained)
 		w.probes++
 		acme.create(probePrefix+"during the attack", nil)
 		await(t, func() error {

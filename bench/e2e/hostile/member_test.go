@@ -59,14 +59,14 @@ func TestHostileMember(t *testing.T) {
 		w.awaitTickets(t, printer, scanner)
 	})
 	w.attack("publishes in another member's name", func(t *testing.T) {
-		wantRefusal(t, initech.publish(initech.forge(initech.field("Printer", "price"), forged)), "author.forged", "tell the hub's operator")
+		wantRefusal(t, initech.publish(initech.forge(initech.field("Printer", "price"), forged)), "author.forged", explained)
 	})
 	w.attack("reseeds a healthy hub with another member's field and lease", func(t *testing.T) {
 		origin := crdt.Position{Epoch: initech.epoch + 1, Offset: 1}
 		for _, op := range []crdt.Op{initech.forge(initech.field("Printer", "price"), forged), initech.forge(initech.find(leaseOf("acme")), value.Null())} {
-			wantRefusal(t, initech.reseed(op, origin), "author.forged", "tell the hub's operator")
+			wantRefusal(t, initech.reseed(op, origin), "author.forged", explained)
 		}
-		wantRefusal(t, initech.reseed(first.Op, origin), "reseed.unneeded", "Nothing")
+		wantRefusal(t, initech.reseed(first.Op, origin), "reseed.unneeded", explained)
 	})
 	w.attack("writes a field that only another member may write", func(t *testing.T) {
 		wantRefusal(t, initech.publish(initech.write(initech.field("Printer", "price"), "0")), "pact.writer", "entente inbox show")
@@ -82,7 +82,7 @@ func TestHostileMember(t *testing.T) {
 	})
 	w.attack("replays ops", func(t *testing.T) {
 		check(t, initech.publish(honest)) // as an agent does after a lost response
-		wantRefusal(t, initech.publish(first.Op), "author.forged", "tell the hub's operator")
+		wantRefusal(t, initech.publish(first.Op), "author.forged", explained)
 		reused := initech.draft(initech.field("Scanner", "summary"))
 		reused.Seq = honest.Seq
 		wantRefusal(t, initech.publish(initech.seal(reused, forged)), "seq.reused", "entente status")
@@ -117,7 +117,7 @@ func TestHostileMember(t *testing.T) {
 			w.unharmed(t, func() {
 				check(t, initech.publish(initech.sign(op)))
 				for _, s := range w.honest {
-					s.awaitHold(t, "value.forged", "initech", "Editing the field again")
+					s.awaitHold(t, "value.forged", "initech", explained)
 				}
 			})
 			field := string(op.Key.Field)
@@ -187,7 +187,7 @@ func TestHostileMemberReseedsARestoredHub(t *testing.T) {
 		initech = site.steal()
 		check(t, initech.reseed(price.Op, price.Origin)) // the control
 		later := crdt.Position{Epoch: price.Origin.Epoch, Offset: price.Origin.Offset + 100}
-		wantRefusal(t, initech.reseed(initech.forge(price, value.Text("0")), later), "author.forged", "tell the hub's operator")
-		wantRefusal(t, initech.reseed(initech.forge(lease, value.Null()), later), "author.forged", "tell the hub's operator")
+		wantRefusal(t, initech.reseed(initech.forge(price, value.Text("0")), later), "author.forged", explained)
+		wantRefusal(t, initech.reseed(initech.forge(lease, value.Null()), later), "author.forged", explained)
 	})
 }

@@ -64,7 +64,7 @@ func TestHostilePairing(t *testing.T) {
 		swapped := ledger.New(pactName).Invite(inviter, code, d, "globex", now, now+time.Hour.Milliseconds())
 		hub.editLedger(func([][]byte) [][]byte { return [][]byte{swapped} })
 		globex.start()
-		wantRefusal(t, globex.accept(text), "invite.wrong_key", "Do not accept")
+		wantRefusal(t, globex.accept(text), "invite.wrong_key", explained)
 		globex.stop()
 	})
 
@@ -93,7 +93,7 @@ func TestHostilePairing(t *testing.T) {
 		wantRefusal(t, err, "invite.fingerprint", "do not accept")
 	})
 	w.run("another site has the code", func(t *testing.T) {
-		wantRefusal(t, umbrella.accept(text), "invite.wrong_site", "Ask the inviter")
+		wantRefusal(t, umbrella.accept(text), "invite.wrong_site", explained)
 	})
 	w.run("control: the invited site accepts", func(t *testing.T) {
 		if w.ledger().Active() != nil || len(globex.desk.Keys()) > 0 {
@@ -104,7 +104,7 @@ func TestHostilePairing(t *testing.T) {
 		w.awaitTickets(t, "Copier||||")
 	})
 	w.attack("the code is used again", func(t *testing.T) {
-		wantRefusal(t, umbrella.accept(text), "invite.unknown", "Ask for a new invitation")
+		wantRefusal(t, umbrella.accept(text), "invite.unknown", explained)
 	})
 }
 

@@ -220,7 +220,7 @@ func TestHostileLostDiskWithoutTheRecoveryKeyLosesTheName(t *testing.T) {
 		t.Errorf("an agent with other keys than its pact lists: %v", status)
 	}
 	code := acme.invite(&adminv1.CreateInvitationRequest{Site: "globex", Pact: pactName, Replace: true})
-	wantRefusal(t, globex.accept(code), "ledger.succession", "another site name")
+	wantRefusal(t, globex.accept(code), "ledger.succession", explained)
 }
 
 // The partner is offline until the agent has joined again, so it never sees the name as revoked.

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -66,14 +67,11 @@ func errorOf[T any](_ T, err error) error { return err }
 // await polls until ok returns nil, and fails the test with its last error after hubtest.Timeout.
 func await(t *testing.T, ok func() error) {
 	t.Helper()
-	deadline := time.Now().Add(hubtest.Timeout)
-	for err := ok(); err != nil; err = ok() {
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+	rig.Within(t, hubtest.Timeout, "waiting", ok)
 }
+
+// explained stands for the remedy that "entente explain" gives for a code. docs/reference/errors.md pins its words.
+const explained = ""
 
 // wantRemedy checks that remedy is part of the text that an operator was shown with a code, or of the
 // next step that "entente explain" gives for it.
@@ -81,6 +79,9 @@ func wantRemedy(t *testing.T, code, shown, remedy string) {
 	t.Helper()
 	entry, err := codes.Lookup(code)
 	check(t, err)
+	if entry.Next == "" {
+		t.Errorf("%s has no next step", code)
+	}
 	if !strings.Contains(shown, remedy) && !strings.Contains(entry.Next, remedy) {
 		t.Errorf("%s has no remedy %q in %q or %q", code, remedy, shown, entry.Next)
 	}

@@ -3,6 +3,7 @@
 package legacy_test
 
 import (
+	"context"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -11,7 +12,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	_ "github.com/jackc/pgx/v5/stdlib"
 
@@ -301,12 +301,10 @@ func (w *world) checkDrained() error {
 // await waits until check returns nil. If it never does, the failure shows both agents' state.
 func (w *world) await(what string, check func() error) {
 	w.t.Helper()
-	deadline := time.Now().Add(rig.Timeout)
-	for err := check(); err != nil; err = check() {
-		if time.Now().After(deadline) {
-			w.fail("waiting for %s: %v", what, err)
-		}
-		time.Sleep(200 * time.Millisecond)
+	ctx, cancel := context.WithTimeout(context.Background(), rig.Timeout)
+	defer cancel()
+	if err := rig.Await(ctx, check); err != nil {
+		w.fail("waiting for %s: %v", what, err)
 	}
 }
 

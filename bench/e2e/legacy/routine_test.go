@@ -106,7 +106,7 @@ func TestRoutineWork(t *testing.T) {
 	await("SELECT count(*) FROM seat WHERE note = 'from globex'", "200")
 
 	for _, site := range []*page.Terminal{acme, globex} {
-		site.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
+		site.Await("entente inbox --all --kind change,approval --json", rig.NoItems)
 		if out := site.Await("entente doctor", " 0 failed"); strings.Contains(out, "--follow") || !strings.Contains(out, "trigger sell") {
 			t.Errorf("the check reports drift, or does not list the trigger:\n%s", out)
 		}

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/pair"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // Attachments arrive on the other side exactly once and intact, even if the receiving agent is
@@ -87,7 +88,7 @@ func (d *attachments) attach(ctx context.Context, t *testing.T, site, name strin
 func (d *attachments) waitForFiles(ctx context.Context, t *testing.T) {
 	t.Helper()
 	want := describeFiles(d.attached)
-	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(500 * time.Millisecond) {
+	rig.Within(t, 90*time.Second, "the files", func() error {
 		redmine, err := d.p.Redmine.Files(ctx, d.p.Redmine.Human, d.issue)
 		must(t, err)
 		rt, err := d.p.RT.Files(ctx, d.p.RT.Human, d.ticket)
@@ -97,13 +98,15 @@ func (d *attachments) waitForFiles(ctx context.Context, t *testing.T) {
 		}
 		delete(rt, "internal.txt")
 		atAcme, atGlobex := describeCopies(redmine), describeCopies(rt)
-		switch {
-		case atAcme == want && atGlobex == want:
-			return
-		case time.Now().After(deadline), len(atAcme) > len(want), len(atGlobex) > len(want):
-			t.Fatalf("attached files:\n%s\nRedmine has:\n%s\nRequest Tracker has:\n%s", want, atAcme, atGlobex)
+		if atAcme == want && atGlobex == want {
+			return nil
 		}
-	}
+		err = fmt.Errorf("attached files:\n%s\nRedmine has:\n%s\nRequest Tracker has:\n%s", want, atAcme, atGlobex)
+		if len(atAcme) > len(want) || len(atGlobex) > len(want) {
+			t.Fatal(err)
+		}
+		return err
+	})
 }
 
 func describeFiles(files map[string][]byte) string {

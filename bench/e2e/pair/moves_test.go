@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/pair"
+	"github.com/entente-sync/entente/bench/rig"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -37,10 +38,8 @@ func (p fixture) wantOutput(t *testing.T, site, command string, texts ...string)
 // await fails unless done becomes true well within the agent's longest backoff.
 func (p fixture) await(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(300 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
+	if !rig.Reaches(2*time.Minute, done) {
+		t.Fatalf("timed out waiting for %s", what)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors/postgres"
@@ -34,7 +33,7 @@ func inEachMode(t *testing.T, test func(*pair)) {
 // awaitHolds waits until acme's holds are the given "KEY CODE" pairs, and returns them.
 func (p *pair) awaitHolds(want ...string) (holds []*adminv1.Hold) {
 	p.Helper()
-	p.await("the holds "+strings.Join(want, ", "), 50*time.Millisecond, func() bool {
+	p.await("the holds "+strings.Join(want, ", "), func() bool {
 		var err error
 		holds, err = p.acme.agent.Admin().Holds(context.Background(), nil)
 		must(p.T, err)
@@ -55,12 +54,12 @@ func TestChangedPrimaryKeyStopsTheTable(t *testing.T) {
 			return strings.Contains(admin.ProblemText(p.acme.status()), "changed from (id) to")
 		}
 		p.acme.exec("ALTER TABLE customers DROP CONSTRAINT customers_pkey, ADD PRIMARY KEY (seats)")
-		p.await("the table to stop", 50*time.Millisecond, stopped)
+		p.await("the table to stop", stopped)
 		p.acme.stop()
 		p.acme.exec("ALTER TABLE customers DROP CONSTRAINT customers_pkey, ADD PRIMARY KEY (id, seats)")
 		p.globex.exec("UPDATE customers SET active = true WHERE name = 'ann'")
 		p.acme.start()
-		p.await("the table to stay stopped", 50*time.Millisecond, stopped)
+		p.await("the table to stay stopped", stopped)
 
 		p.acme.exec("ALTER TABLE customers DROP CONSTRAINT customers_pkey, ADD PRIMARY KEY (id)")
 		p.converge()
@@ -79,7 +78,7 @@ func TestReusedKeyIsHeld(t *testing.T) {
 			INSERT INTO stock VALUES ('east', 'a', 'B2', 10)`)
 		holds := p.awaitHolds("2 record.key_reused", "3 record.key_reused")
 		p.globex.exec("UPDATE customers SET active = true")
-		p.await("the other rows to sync", 50*time.Millisecond, func() bool {
+		p.await("the other rows to sync", func() bool {
 			return p.idle() && p.acme.count("SELECT count(*) FROM customers WHERE active AND name = 'ann'") == 1 &&
 				p.globex.count("SELECT count(*) FROM stock WHERE shelf = 'B2'") == 1
 		})
@@ -105,7 +104,7 @@ func TestReusedKeyIsHeld(t *testing.T) {
 		}
 		p.acme.exec("UPDATE customers SET id = DEFAULT WHERE name = 'zed'")
 		p.awaitHolds()
-		p.await("cy and zed to arrive", 50*time.Millisecond, func() bool {
+		p.await("cy and zed to arrive", func() bool {
 			return p.globex.count("SELECT sum(seats) FROM customers") == 2+3+7+99
 		})
 	})
@@ -117,9 +116,9 @@ func TestOwnInsertUnderAReusedKey(t *testing.T) {
 		p.acme.exec("TRUNCATE customers RESTART IDENTITY")
 		p.globex.exec("INSERT INTO customers (name) VALUES ('dee')")
 		p.awaitHolds(" record.replaced")
-		p.await("bob and cy to be deleted", 50*time.Millisecond, func() bool { return p.globex.count("SELECT count(*) FROM customers") == 2 })
+		p.await("bob and cy to be deleted", func() bool { return p.globex.count("SELECT count(*) FROM customers") == 2 })
 		p.globex.exec("UPDATE customers SET seats = length(name) * 10 + (name = 'dee')::int")
-		p.await("dee's edit", 50*time.Millisecond, func() bool {
+		p.await("dee's edit", func() bool {
 			return p.acme.count("SELECT count(*) FROM customers WHERE name = 'dee' AND seats = 31") == 1
 		})
 	})
@@ -139,7 +138,7 @@ func TestColumnThatReturnsIsFilledAgain(t *testing.T) {
 	inEachMode(t, func(p *pair) {
 		p.acme.exec("ALTER TABLE customers DROP seats, DROP tags; ALTER TABLE stock DROP quantity")
 		p.globex.exec("UPDATE customers SET seats = 11, active = true WHERE name = 'ann'")
-		p.await("the other column", 50*time.Millisecond, func() bool { return p.acme.count("SELECT count(*) FROM customers WHERE active") == 1 })
+		p.await("the other column", func() bool { return p.acme.count("SELECT count(*) FROM customers WHERE active") == 1 })
 		p.acme.exec("ALTER TABLE customers ADD seats int, ADD tags text[]; ALTER TABLE stock ADD quantity int")
 		p.converge()
 		p.want("SELECT sum(seats) + sum(cardinality(tags)) FROM customers", 11+3+1+3)

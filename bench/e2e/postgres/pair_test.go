@@ -196,7 +196,7 @@ func (s *site) idle() bool {
 func (p *pair) start() {
 	p.acme.start()
 	p.globex.start()
-	p.await("the agents to start", 20*time.Millisecond, p.idle)
+	p.await("the agents to start", p.idle)
 }
 
 func (p *pair) idle() bool { return p.acme.idle() && p.globex.idle() }
@@ -223,18 +223,16 @@ func (p *pair) differences() []string {
 // agents are idle. There must be no holds.
 func (p *pair) converge() {
 	p.Helper()
-	p.await("the databases to be equal", 100*time.Millisecond, func() bool { return p.idle() && len(p.differences()) == 0 && p.idle() })
+	p.await("the databases to be equal", func() bool { return p.idle() && len(p.differences()) == 0 && p.idle() })
 	if p.acme.status().Holds+p.globex.status().Holds > 0 {
 		p.Fatal("there are holds\n", p.describe())
 	}
 }
 
-func (p *pair) await(what string, interval time.Duration, ok func() bool) {
+func (p *pair) await(what string, ok func() bool) {
 	p.Helper()
-	for deadline := time.Now().Add(waitLimit); !ok(); time.Sleep(interval) {
-		if time.Now().After(deadline) {
-			p.Fatalf("timed out waiting for %s\n%s", what, p.describe())
-		}
+	if !rig.Reaches(waitLimit, ok) {
+		p.Fatalf("timed out waiting for %s\n%s", what, p.describe())
 	}
 }
 

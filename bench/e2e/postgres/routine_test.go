@@ -64,8 +64,8 @@ func TestOnlyAccidentsEngageABrake(t *testing.T) {
 		p.converge()
 
 		p.acme.exec("UPDATE customers SET active = false; TRUNCATE stock")
-		p.await("all changes to be held", 200*time.Millisecond, func() bool { return p.acme.status().Holds == 10600+stock })
-		p.await("the agents to be idle", 200*time.Millisecond, p.idle)
+		p.await("all changes to be held", func() bool { return p.acme.status().Holds == 10600+stock })
+		p.await("the agents to be idle", p.idle)
 		got := fmt.Sprint(p.globex.count("SELECT count(*) FROM customers WHERE NOT active"), p.globex.count("SELECT count(*) FROM stock"))
 		if want := fmt.Sprint(0, stock); got != want {
 			p.Errorf("globex has %s changed customers and stock rows, want %s", got, want)

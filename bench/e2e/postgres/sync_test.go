@@ -5,7 +5,6 @@ package postgres
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors"
@@ -69,7 +68,7 @@ func TestExample(t *testing.T) {
 
 	// Edits and deletes that are made while the replication slot is missing are found by a new full listing.
 	p.globex.stop()
-	p.await("the slots to be dropped", 20*time.Millisecond, func() bool {
+	p.await("the slots to be dropped", func() bool {
 		_, err := p.globex.db.Admin.Exec(t.Context(), "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
 		return err == nil
 	})
@@ -99,20 +98,20 @@ func TestDifferentDefinitions(t *testing.T) {
 
 	// The status names a dropped column, and the other columns keep syncing.
 	p.globex.exec("ALTER TABLE customers DROP seats; UPDATE customers SET tier = 'free'")
-	p.await("the edit from globex", 20*time.Millisecond, func() bool {
+	p.await("the edit from globex", func() bool {
 		return p.acme.count("SELECT count(*) FROM customers WHERE tier = 'free' AND seats = 3") == 1
 	})
 	p.acme.exec("UPDATE customers SET seats = 4, active = true")
-	p.await("the edit from acme", 20*time.Millisecond, func() bool {
+	p.await("the edit from acme", func() bool {
 		return p.globex.count("SELECT count(*) FROM customers WHERE active") == 1 && slices.Equal(p.globex.status().Systems[0].MissingFields, []string{"seats"})
 	})
 
 	// A truncated table may be an accident, so its deletes need approval.
 	p.globex.exec("TRUNCATE stock")
-	p.await("the brake", 20*time.Millisecond, func() bool { return p.globex.status().Holds == 1 })
+	p.await("the brake", func() bool { return p.globex.status().Holds == 1 })
 	_, err := p.globex.agent.Admin().ResolveItems(t.Context(), "brake.delete_out", &adminv1.ResolveInboxItemRequest{Action: admin.Approve})
 	must(t, err)
-	p.await("the truncated row to be deleted", 20*time.Millisecond, func() bool { return p.acme.count("SELECT count(*) FROM stock") == 0 })
+	p.await("the truncated row to be deleted", func() bool { return p.acme.count("SELECT count(*) FROM stock") == 0 })
 	if got := p.acme.count("SELECT count(*) FROM customers WHERE seats = 4"); got != 1 {
 		t.Error("acme lost its edit")
 	}

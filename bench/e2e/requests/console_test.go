@@ -236,10 +236,8 @@ func (k *console) save(button string) *console {
 // await reloads the page of the sync until it shows a text, or no longer does.
 func (k *console) await(want string, shown bool) *console {
 	k.t.Helper()
-	for deadline := time.Now().Add(time.Minute); strings.Contains(textOf(k.sync().page), want) != shown; time.Sleep(200 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			k.t.Fatalf("%q: shown is not %t: %s", want, shown, textOf(k.byID("main")))
-		}
+	if !rig.Reaches(time.Minute, func() bool { return strings.Contains(textOf(k.sync().page), want) == shown }) {
+		k.t.Fatalf("%q: shown is not %t: %s", want, shown, textOf(k.byID("main")))
 	}
 	return k
 }

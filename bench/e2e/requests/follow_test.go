@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/e2e/day"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestRequest21Followers(t *testing.T) {
@@ -62,9 +64,9 @@ func TestRequest24Commands(t *testing.T) {
 		s.globex.reply(bug.Key, "/unlink")
 		s.settle()
 		s.acme.note(key, "/sync")
-		s.acme.await("Printer jams", hasNote("Up to date with Globex"), lacksComment("o longer synced"))
+		s.acme.await("Printer jams", hasAnswer(wording.UpToDate(rig.Tickets("globex", rig.Any), wording.Unsent{})), lacksComment("o longer synced"))
 		s.acme.note(key, "/unlink")
-		s.acme.await("Printer jams", hasNote("Unlinked from Globex"))
+		s.acme.await("Printer jams", hasAnswer(wording.UnlinkedFrom(rig.Tickets("globex", rig.Any))))
 		s.globex.reply(bug.Key, "Not for the customer.")
 		s.finish()
 		s.acme.await("Printer jams", lacksComment("Not for the customer."))

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
@@ -68,7 +69,7 @@ func TestReportCommandAsPeopleTypeIt(t *testing.T) {
 		s.start()
 		key := s.acme.create(fields{"title": "Printer jams"})
 		s.acme.note(key, "/escalate this is urgent")
-		s.acme.await("Printer jams", hasNote("Nothing was done, because there are further words"))
+		s.acme.await("Printer jams", hasAnswer(wording.ExtraWords("escalate")))
 		s.acme.note(key, " /escalate\u00a0\n\nKind regards, Alice")
 		bug := s.globex.await("Printer jams")
 		s.settle()

@@ -313,6 +313,19 @@ func hasNote(text string) condition {
 	}
 }
 
+// hasAnswer requires exactly one comment that shows a text of package wording, and requires that comment to be internal.
+func hasAnswer(text string) condition {
+	return func(t day.Ticket) bool {
+		var internal []bool
+		for _, c := range t.Comments {
+			if rig.Shows(c.Text, text) {
+				internal = append(internal, c.Internal)
+			}
+		}
+		return len(internal) == 1 && internal[0]
+	}
+}
+
 // lacksComment requires that no comment contains text.
 func lacksComment(text string) condition {
 	return func(t day.Ticket) bool { return countComments(t, text, true)+countComments(t, text, false) == 0 }

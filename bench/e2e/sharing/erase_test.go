@@ -315,8 +315,8 @@ func TestHostileSecondPactKeepsNoErasedTicket(t *testing.T) {
 	}
 	acme.Entente("record", "erase", key, "--yes")
 	w.await("the reports in both pacts", func() bool {
-		out, _ := acme.try("record", "erase", "list")
-		return strings.Count(out, "has erased its data") == 4
+		out, _ := acme.try("record", "erase", "list", "--json")
+		return strings.Count(out, `"purged": true`) == 4
 	})
 	for _, s := range w.sites {
 		if found := searchFiles(s.Dir, []string{erasedMark}); len(found) > 0 {

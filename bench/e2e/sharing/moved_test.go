@@ -2,7 +2,12 @@
 
 package sharing
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/core/wording"
+	"github.com/entente-sync/entente/bench/rig"
+)
 
 func TestPartnerLearnsOfAReassignmentToAnotherGroup(t *testing.T) {
 	w := newWorld(t)
@@ -14,7 +19,7 @@ func TestPartnerLearnsOfAReassignmentToAnotherGroup(t *testing.T) {
 
 	acme.edit(key, "group", "Database")
 	acme.comment(key, "for the database team")
-	globex.awaitText("was moved out of the sync")
+	w.await("the note", func() bool { return rig.Shows(globex.content(), wording.Ended(rig.AnyTicket, wording.Moved, true)) })
 	globex.mustLack("for the database team")
 	for _, s := range w.sites {
 		for _, h := range s.holds() {

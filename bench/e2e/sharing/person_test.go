@@ -62,8 +62,8 @@ func TestHostilePartnerKeepsNoRecordOfErasedPerson(t *testing.T) {
 		t.Fatalf("erased %v, want 4 records", done)
 	}
 	w.await("the reports of both agents", func() bool {
-		out, _ := acme.try("record", "erase", "list")
-		return strings.Count(out, "has erased its data") == 8
+		out, _ := acme.try("record", "erase", "list", "--json")
+		return strings.Count(out, `"purged": true`) == 8
 	})
 	acme.flush(other, globex)
 	for _, s := range w.sites {

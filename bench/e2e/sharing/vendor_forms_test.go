@@ -75,10 +75,10 @@ func TestPartnerGetsOnlyTheFilesThatASharedCommentShows(t *testing.T) {
 	for _, name := range []string{"secret.png", "shown.png", "alone.png"} {
 		author.addFile(name)
 	}
-	if out := acme.Entente("record", "sync", string(key)); !strings.Contains(out, "waits for its comment") {
+	if out := acme.Entente("record", "sync", string(key), "--json"); !strings.Contains(out, `"file_waits": true`) {
 		t.Errorf("record sync does not name the wait: %s", out)
 	}
-	if out := acme.Entente("record", "why", string(key), "attachments"); !strings.Contains(out, "waits for its comment") {
+	if out := acme.Entente("record", "why", string(key), "attachments", "--json"); !strings.Contains(out, `"file_waits": true`) {
 		t.Errorf("record why does not name the wait: %s", out)
 	}
 	acme.sim.Use(func(t simkit.Tracker) { w.must(t.(*jirasim.Site).Note(key, "[^secret.png]")) })

@@ -71,14 +71,12 @@ func (w *world) must(err error) {
 // await waits until done returns true.
 func (w *world) await(what string, done func() bool) {
 	w.Helper()
-	for deadline := time.Now().Add(timeout); !done(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			for _, s := range w.sites {
-				status, _ := s.try("status", "--details")
-				w.Logf("%s has %s\nholds: %v\n%s", s.name, s.content(), s.holds(), status)
-			}
-			w.Fatalf("timed out waiting for %s", what)
+	if !rig.Reaches(timeout, done) {
+		for _, s := range w.sites {
+			status, _ := s.try("status", "--details")
+			w.Logf("%s has %s\nholds: %v\n%s", s.name, s.content(), s.holds(), status)
 		}
+		w.Fatalf("timed out waiting for %s", what)
 	}
 }
 

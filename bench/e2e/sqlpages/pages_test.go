@@ -139,10 +139,8 @@ func (s *site) holds() string {
 
 func (s *site) await(get func(*site) string, want string) {
 	s.Helper()
-	for deadline := time.Now().Add(time.Minute); get(s) != want; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.Fatalf("%s has %q, want %q; holds: %s", s.config.Site, get(s), want, s.holds())
-		}
+	if !rig.Reaches(time.Minute, func() bool { return get(s) == want }) {
+		s.Fatalf("%s has %q, want %q; holds: %s", s.config.Site, get(s), want, s.holds())
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
@@ -18,19 +18,17 @@ import (
 // await waits until check returns nil. If it never does, the failure shows both agents' state.
 func (w *sites) await(what string, check func() error) {
 	w.t.Helper()
-	start := time.Now()
-	for err := check(); err != nil; err = check() {
-		if time.Since(start) > w.timeout || w.t.Failed() {
-			for _, agent := range w.agents {
-				for _, command := range []string{"status", "inbox"} {
-					out, _ := agent.Try(command)
-					w.t.Log("\n" + out)
-				}
-			}
-			w.t.Fatalf("waiting for %s: %v", what, err)
-		}
-		time.Sleep(min(100*time.Millisecond+time.Since(start)/20, time.Second)) // a check blocks the store
+	var err error
+	if rig.Reaches(w.timeout, func() bool { err = check(); return err == nil || w.t.Failed() }) && err == nil {
+		return
 	}
+	for _, agent := range w.agents {
+		for _, command := range []string{"status", "inbox"} {
+			out, _ := agent.Try(command)
+			w.t.Log("\n" + out)
+		}
+	}
+	w.t.Fatalf("waiting for %s: %v", what, err)
 }
 
 // compare reports the first few texts that do not occur equally often in got and want.
@@ -136,7 +134,7 @@ func (w *sites) checkNoWork() error {
 			}
 		}
 	}
-	return w.checkHolds("Nothing needs you")
+	return w.checkHolds("")
 }
 
 // checkIdle fails the test if an agent writes to its system while the store answers some more polls.

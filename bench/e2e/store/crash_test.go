@@ -115,7 +115,7 @@ func TestOversellingAndSafetyStock(t *testing.T) {
 	w.warehouse.Start()
 	await(stock(-3, 10), stock(-3, 10), "counter.negative")
 	must(t, w.move(movement{line{"MUG", 13}, true}))
-	await(stock(10, 10), stock(10, 10), "Nothing needs you")
+	await(stock(10, 10), stock(10, 10), "")
 
 	files, err := filepath.Glob(filepath.Join(w.store.Dir, "bindings", "*.yaml"))
 	must(t, err)
@@ -125,14 +125,14 @@ func TestOversellingAndSafetyStock(t *testing.T) {
 		rig.WriteFile(t, file, strings.Replace(string(text), "available: available", "available: {field: available, safety_stock: 5}", 1))
 	}
 	w.store.Entente("agent", "reload")
-	await(stock(5, 5), stock(10, 10), "Nothing needs you")
+	await(stock(5, 5), stock(10, 10), "")
 
 	// The reserve covers the same race, although the store sells all that it shows.
 	must(t, w.store.Kill())
 	sellMugs("third", 5, false)
 	sellMugs("fourth", 3, true)
 	w.store.Start()
-	await(stock(-3, 5), stock(2, 10), "Nothing needs you")
+	await(stock(-3, 5), stock(2, 10), "")
 	w.await("the orders", func() error {
 		notes := []string{"first", "second", "third", "fourth"}
 		return errors.Join(

@@ -228,10 +228,12 @@ func (w *sites) metric(agent *rig.Server, name string) (sum float64) {
 	return sum
 }
 
-// checkHolds reports an error unless the output of "entente inbox" has a text at both sites.
+// checkHolds reports an error unless the output of "entente inbox" has a code at both sites. "" stands for no holds.
 func (w *sites) checkHolds(want string) (err error) {
 	for _, agent := range w.agents {
-		if out, _ := agent.Try("inbox", "--all", "--kind=change,approval", "-o=wide"); !strings.Contains(out, want) {
+		if want == "" {
+			err = errors.Join(err, agent.CheckNoHolds())
+		} else if out, _ := agent.Try("inbox", "--all", "--kind=change,approval", "-o=wide"); !strings.Contains(out, want) {
 			err = errors.Join(err, fmt.Errorf("got these holds, want %s:\n%s", want, out))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/bench/docs/page"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestStoreAndWarehouseTutorial(t *testing.T) {
@@ -43,7 +44,7 @@ func TestStoreAndWarehouseTutorial(t *testing.T) {
 		"both have -2": awaitStock(-2, -2),
 		"both have 20": func() {
 			awaitStock(20, 20)()
-			warehouse.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
+			warehouse.Await("entente inbox --all --kind change,approval --json", rig.NoItems)
 		},
 		"the store keeps a reserve": awaitStock(15, 20),
 		"the gateway catches up":    func() { gateway.Records("catalog.variant").Await(page.Fields{"sku": "MUG", "price": "12.5 USD"}) },
@@ -57,5 +58,5 @@ func TestStoreAndWarehouseTutorial(t *testing.T) {
 			gateway.Records("order.payment").Create(page.Fields{"customer": ada.Key, "order_number": "#1001", "amount": "37.50 USD", "status": "succeeded"})
 		},
 	})
-	warehouse.Await("entente inbox --all --kind change,approval -o wide", "Nothing needs you")
+	warehouse.Await("entente inbox --all --kind change,approval --json", rig.NoItems)
 }

@@ -5,16 +5,19 @@ package tickets_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/zendesksim"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // awaitNotes waits until each ticket of the first side has exactly one internal note for each of the
@@ -92,7 +95,8 @@ func TestClosingATicketForGoodEndsItsSync(t *testing.T) {
 	time.Sleep(time.Second) // the systems report whole seconds
 	s.editAll(1, fields{"status": "closed"})
 	incident := s.tickets(0)[0].Key
-	const ended, late = "Globex #1 is closed and cannot be reopened. Comments", "comment was not sent, because Globex #1 is closed and cannot be reopened"
+	closed := rig.Ticket("globex", "1")
+	ended, late := wording.Ended(closed, wording.Closed, true), rig.Text(wording.LateComment(rig.Any, closed, wording.Closed))
 	s.awaitNotesOf(incident, ended, 1)
 
 	s.comment(0, "Broken again.")
@@ -130,32 +134,40 @@ func TestRemovedTagPausesAPairAndADeletedCopyIsReplaced(t *testing.T) {
 	s.start()
 	s.must(rig.Await(s.ctx, s.rig.CheckIdle))
 	ticket := s.tickets(0)[0].Key
-	s.command(ticket, "/escalate", "Copied to Globex OPS-1")
+	s.command(ticket, "/escalate", copiedTo("OPS-1"))
 
 	s.editAll(0, fields{"labels": ""})
-	s.awaitNotesOf(ticket, "because the tag “escalate” was removed", 1)
+	s.awaitNotesOf(ticket, rig.Text(wording.Stopped(rig.Tickets("globex", "OPS-1"), "escalate")), 1)
 	s.editAll(0, fields{"labels": "escalate"})
-	s.awaitNotesOf(ticket, "Synced with Globex OPS-1", 1)
-	s.command(ticket, "/escalate", "already synced with Globex OPS-1")
+	s.awaitNotesOf(ticket, wording.Resumed(rig.Tickets("globex", "OPS-1")), 1)
+	s.command(ticket, "/escalate", wording.AlreadyShared(rig.Tickets("globex", "OPS-1")))
 
 	deleteIssue := func() {
 		s.must(connectors.WriteOne(s.ctx, s.rig.Agents[1].Object().(connectors.Sink), connectors.Write{Kind: connectors.WriteDelete, Key: s.tickets(1)[0].Key}).Err)
 	}
 	deleteIssue()
 	s.comment(0, "Any news?")
-	s.awaitNotesOf(ticket, "Globex OPS-1 was deleted", 1)
-	s.command(ticket, "/escalate", "Copied to Globex OPS-2")
+	s.awaitNotesOf(ticket, wording.Ended(rig.Ticket("globex", "OPS-1"), wording.Deleted, true), 1)
+	s.command(ticket, "/escalate", copiedTo("OPS-2"))
 	s.awaitContent(1, "the new issue has the comments", func(c content) bool { return len(c.comments) == 2 && strings.Contains(c.comments[1], "Any news?") })
 
 	deleteIssue()
 	s.comment(0, "Gone again?")
-	s.awaitNotesOf(ticket, "Globex OPS-2 was deleted", 1)
+	s.awaitNotesOf(ticket, wording.Ended(rig.Ticket("globex", "OPS-2"), wording.Deleted, true), 1)
 	s.editAll(0, fields{"labels": ""})
-	s.must(rig.Await(s.ctx, s.rig.CheckIdle))
-	time.Sleep(time.Second) // the agent must read the ticket without its tag
+	rig.Eventually(t, "a read of the ticket without its tag", func() error {
+		found, err := s.rig.Agents[0].Admin().ListRecords(s.ctx, &adminv1.ListRecordsRequest{})
+		s.must(err)
+		for _, r := range found.Records {
+			if slices.ContainsFunc(r.Copies, func(c *adminv1.SystemCopy) bool { return c.State == adminv1.SystemCopy_STATE_OUT_OF_SCOPE }) {
+				return s.rig.CheckIdle()
+			}
+		}
+		return fmt.Errorf("the records are %v", found.Records)
+	})
 	s.editAll(0, fields{"labels": "escalate"})
-	s.awaitNotesOf(ticket, "Copied to Globex OPS-3", 1)
-	s.awaitNotesOf(ticket, "again, including", 1)
+	s.awaitNotesOf(ticket, copiedTo("OPS-3"), 1)
+	s.awaitNotesOf(ticket, wording.Resumed(rig.AnyTickets), 1)
 	s.wantNoAlerts()
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
@@ -25,6 +26,11 @@ func (s *fixture) command(key connectors.Key, text, answer string) {
 	s.awaitNotesOf(key, answer, want)
 }
 
+// copiedTo is the note that names the copy at Globex.
+func copiedTo(number string) string {
+	return wording.Linked(wording.CopiedTo, rig.Tickets("globex", number))
+}
+
 func (s *fixture) awaitNotesOf(key connectors.Key, text string, want int) {
 	s.t.Helper()
 	s.must(rig.Await(s.ctx, func() error {
@@ -38,7 +44,7 @@ func (s *fixture) awaitNotesOf(key connectors.Key, text string, want int) {
 func (s *fixture) countNotes(key connectors.Key, text string) (n int) {
 	all := s.tickets(0)
 	for _, c := range all[slices.IndexFunc(all, func(t simkit.Ticket) bool { return t.Key == key })].Comments {
-		if c.Internal && strings.Contains(c.Text, text) {
+		if c.Internal && rig.Shows(c.Text, text) {
 			n++
 		}
 	}
@@ -63,7 +69,7 @@ func TestCommandsInEachSystemWithInternalNotes(t *testing.T) {
 			s.must(rig.Await(s.ctx, s.rig.CheckIdle))
 
 			s.sims[0].Use(func(tracker simkit.Tracker) { s.must(tracker.Comment(second, "/escalate")) })
-			s.command(first, "/escalate", "Copied to Globex")
+			s.command(first, "/escalate", copiedTo(rig.Any))
 			s.must(rig.Await(s.ctx, func() error {
 				found, err := s.rig.Agents[0].Admin().ListRecords(s.ctx, &adminv1.ListRecordsRequest{Query: "OPS-1"})
 				if err != nil || len(found.Records) != 1 {
@@ -72,9 +78,9 @@ func TestCommandsInEachSystemWithInternalNotes(t *testing.T) {
 				return nil
 			}))
 			bug := s.tickets(1)[0]
-			s.command(first, "/link OPS-99", "already linked to another one")
-			s.command(second, "/link OPS-99", "is shared with this system")
-			s.command(second, "/link "+bug.Number, "Following Globex")
+			s.command(first, "/link OPS-99", wording.AlreadyLinked)
+			s.command(second, "/link OPS-99", wording.UnknownNumber("OPS-99"))
+			s.command(second, "/link "+bug.Number, wording.Linked(wording.Follows, rig.Tickets("globex", bug.Number)))
 			s.sims[1].Use(func(tracker simkit.Tracker) { s.must(tracker.Comment(bug.Key, "Fixed in 2.1")) })
 			s.awaitNotesOf(second, "Fixed in 2.1", 1)
 			found, err := s.rig.Agents[0].Admin().ListRecords(s.ctx, &adminv1.ListRecordsRequest{Query: s.tickets(0)[1].Number})
@@ -83,13 +89,13 @@ func TestCommandsInEachSystemWithInternalNotes(t *testing.T) {
 			}
 
 			s.must(s.rig.Agents[0].Restart())
-			s.command(second, "/sync", "Up to date")
-			s.command(second, "/unlink", "Unlinked from Globex")
-			s.command(second, "Thanks.\n/escalte", "Did you mean /escalate?")
+			s.command(second, "/sync", wording.UpToDate(rig.AnyTickets, wording.Unsent{}))
+			s.command(second, "/unlink", wording.UnlinkedFrom(rig.Tickets("globex", bug.Number)))
+			s.command(second, "Thanks.\n/escalte", wording.Mistyped("/escalte", "escalate"))
 			if n := s.countNotes(second, "Globex"); n != 4 || len(s.tickets(1)) != 1 {
 				t.Errorf("%d notes name the partner, want three answers and its comment; it has %+v", n, s.tickets(1))
 			}
-			s.command(second, "/escalate", "Copied to Globex")
+			s.command(second, "/escalate", copiedTo(rig.Any))
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/githubsim"
@@ -118,7 +119,7 @@ func TestUsersAreToldWhyATaggedTicketStays(t *testing.T) {
 		return tracker.(*zendesksim.Account).MakePrivate(key)
 	})
 	s.awaitContent(0, "the note", func(c content) bool {
-		return len(c.notes) == 1 && strings.Contains(c.notes[0], "this ticket is restricted")
+		return len(c.notes) == 1 && rig.Shows(c.notes[0], wording.Restricted(wording.Side{Name: rig.Any}))
 	})
 	if notes := s.tickets(0)[0].Comments; len(s.tickets(1)) != 0 || !notes[0].Internal {
 		t.Fatalf("the partner has %v, and the ticket has the comments %+v", s.tickets(1), notes)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
@@ -69,7 +70,17 @@ func (e *escalation) await(c *day.Company, n int, texts ...string) {
 	e.Helper()
 	rig.Within(e, 2*time.Minute, fmt.Sprintf("%q %d times in %s", texts, n, c.Name), func() error {
 		if all := fmt.Sprint(e.tickets(c)); slices.ContainsFunc(texts, func(text string) bool { return strings.Count(all, text) != n }) {
-			time.Sleep(time.Second)
+			return errors.New(all)
+		}
+		return nil
+	})
+}
+
+// awaitNotes waits until the help desk's tickets show a text of package wording n times.
+func (e *escalation) awaitNotes(n int, text string) {
+	e.Helper()
+	rig.Eventually(e, fmt.Sprintf("%q %d times", text, n), func() error {
+		if all := fmt.Sprint(e.tickets(e.desk)); rig.Count(all, text) != n {
 			return errors.New(all)
 		}
 		return nil
@@ -113,7 +124,7 @@ func (e *escalation) settle() {
 		e.await(e.team, 1, e.texts...)
 		e.in.Entente("verify")
 	}
-	wantText(e.T, e.in.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"), "Nothing needs you")
+	must(e, e.in.CheckNoHolds())
 	e.Log("settled")
 }
 
@@ -141,7 +152,7 @@ func (e *escalation) recreate() pair {
 	must(e, e.desk.System.Comment(e.Context(), ended.ticket, "/unlink", true))
 	e.follow(quiet)
 	e.await(e.desk, 1, "Following ")
-	e.await(e.desk, 1, "both tickets keep their content")
+	e.awaitNotes(1, wording.UnlinkedFrom(rig.AnyTickets))
 	e.settle()
 	notes := e.countNotes()
 
@@ -196,7 +207,7 @@ func (e *escalation) restore(older pair) {
 	e.await(e.desk, 2, "First news")
 	e.talk(freeze, "unsaved")
 	must(e, e.desk.System.Comment(e.Context(), ended.ticket, "/unlink", true))
-	e.await(e.desk, 2, "both tickets keep their content")
+	e.awaitNotes(2, wording.UnlinkedFrom(rig.AnyTickets))
 	e.settle()
 	notes := e.countNotes()
 
@@ -268,7 +279,8 @@ func TestRecreatedSyncWithAPartnerAdoptsItsPairs(t *testing.T) {
 	code, _, _ = strings.Cut(rig.InvitationCode(e.in.post("/syncs/"+sync+"/invite", "partner", "globex")), "<")
 	e.team.Pact("accept", code, "--system", "tracker")
 	e.settle()
-	wantText(t, partner.Entente("inbox", "--all", "--kind=change,approval", "-o=wide")+rig.Conflicts(t, partner.API()), "Nothing needs you", "no conflicts")
+	must(t, partner.CheckNoHolds())
+	wantText(t, rig.Conflicts(t, partner.API()), "no conflicts")
 	awaitTitles(t, e.desk, "Crash")
 	awaitTitles(t, e.team, "Crash")
 }
@@ -288,8 +300,8 @@ func TestRestoreRepeatsNewerUnlinks(t *testing.T) {
 		e.in.Entente(append(unlink, regexp.MustCompile(`(--confirm) (\w+)`).FindStringSubmatch(preview)[1:]...)...)
 	}
 	must(t, e.desk.System.Comment(t.Context(), byStaff.ticket, "/unlink", true))
-	e.await(e.desk, 2, "An administrator has unlinked")
-	e.await(e.desk, 1, "both tickets keep their content")
+	e.awaitNotes(2, wording.UnlinkedByOperator)
+	e.awaitNotes(1, wording.UnlinkedFrom(rig.AnyTickets))
 	must(t, e.in.Kill())
 	for _, p := range []pair{byOperator, byStaff, newer} {
 		must(t, e.desk.System.Comment(t.Context(), p.ticket, "Confidential", false))

@@ -3,6 +3,7 @@
 package up_test
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -15,8 +16,10 @@ import (
 
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/identity/agenttoken"
 )
 
 // invite offers a new pact to a site, and returns the code.
@@ -57,14 +60,14 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 	must(t, err)
 	code := rig.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket"))
 
-	wantRefusal(t, binary, dir, "incomplete or mistyped", code[:len(code)-2])
+	wantRefusal(t, binary, dir, "token.malformed", code[:len(code)-2])
 	wantRefusal(t, binary, dir, "leave out --site", code, "--site", "initech")
 	partner := start(t, binary, dir, code[:80], code[80:]) // as wrapped in an e-mail
 	wantText(t, partner.output, "local has invited you as globex")
 	if _, err := os.Stat(filepath.Join(dir, "hub")); err == nil || inviter.console.FirstPage != "/setup" || partner.console.FirstPage != "/setup/invitation" {
 		t.Errorf("the links open %s and %s, and the partner's hub: %v", inviter.console.FirstPage, partner.console.FirstPage, err)
 	}
-	wantRefusal(t, binary, rig.Dir(t), "the code has been used already", code)
+	wantRefusal(t, binary, rig.Dir(t), explain("token.used").Message, code)
 
 	must(t, partner.Kill())
 	if partner = start(t, binary, dir); partner.console.FirstPage != "/setup/invitation" {
@@ -102,6 +105,13 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 	}
 }
 
+// explain returns the words with which an invited site is told of an error code.
+func explain(code string) *adminrpc.Error {
+	err := daemon.ExplainJoin(&adminrpc.Error{Code: code}, agenttoken.Token{Addresses: []string{"hub.invalid:1"}})
+	explained, _ := errors.AsType[*adminrpc.Error](err)
+	return explained
+}
+
 func TestRunningAgentJoinsByPasting(t *testing.T) {
 	t.Parallel()
 	binary := rig.Binary(t)
@@ -115,12 +125,12 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 	expiry := time.Now().Add(time.Second)
 	canceled := inviter.invite("local", "canceled")
 	inviter.Entente("sync", "invite", "--cancel", "canceled")
-	wantText(t, paste(canceled), "has expired, was canceled, or was replaced", "for a new code")
+	wantText(t, strings.ToLower(paste(canceled)), explain("token.invalid").Message, explain("token.invalid").Hint)
 	if text := partner.Read("agent.yaml"); strings.Contains(text, "hubs:") {
 		t.Errorf("a refused code has changed the agent's file:\n%s", text)
 	}
 	time.Sleep(time.Until(expiry))
-	wantRefusal(t, binary, rig.Dir(t), "the code has expired", expired)
+	wantRefusal(t, binary, rig.Dir(t), explain("token.invalid").Message, expired)
 
 	code := inviter.invite("local", "first")
 	for range 2 {
@@ -177,13 +187,13 @@ func TestHubAddress(t *testing.T) {
 	wantOpen(false)
 	wantText(t, check("hub.invalid"), "does not answer at hub.invalid:"+port)
 	wantOpen(true)
-	wantRefusal(t, binary, rig.Dir(t), "cannot reach your partner's hub", in.invite("initech", "second"))
+	wantRefusal(t, binary, rig.Dir(t), explain("hub.unreachable").Message, in.invite("initech", "second"))
 
 	must(t, in.Kill())
 	taken, err := net.Listen("tcp", ":"+port)
 	must(t, err)
 	defer taken.Close()
-	wantRefusal(t, binary, dir, "the hub cannot use port "+port)
+	wantRefusal(t, binary, dir, "start.listen")
 	port = rig.FreePort(t)
 	in = start(t, binary, dir, "--hub-port", port)
 	wantOpen(true)

@@ -145,7 +145,7 @@ func TestSudoLeavesNoFilesOfRoot(t *testing.T) {
 	must(t, in.Stop(time.Minute))
 
 	rig.Run(t, dir, "chown", "-R", "nobody", ".")
-	wantRefusal(t, binary, dir, "run it as that user")
+	wantRefusal(t, binary, dir, "sudo -u")
 	if files := rig.Run(t, dir, "find", ".", "!", "-user", "nobody"); files != "" {
 		t.Errorf("the refused start has left:\n%s", files)
 	}

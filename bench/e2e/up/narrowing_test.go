@@ -65,7 +65,7 @@ func TestSetupAsksWhichRecordsTwoCRMsShouldSync(t *testing.T) {
 	day.Simulate(t, "hubspot", false).ConnectTo(t, in.Server)
 	day.Simulate(t, "salesforce", false).ConnectTo(t, in.Server)
 	in.wantFailure("Choose with --kind", "sync", "create", "hubspot", "salesforce", "--existing", "copy")
-	wantText(t, in.Entente("sync", "list"), "there are no syncs")
+	in.wantNoSyncs()
 }
 
 func TestSetupCountsTheChildrenThatFollow(t *testing.T) {

@@ -79,7 +79,7 @@ func TestPassingCanBeTurnedOffAndOn(t *testing.T) {
 	t.Parallel()
 	s := startThreeSystems(t, "--pass-through=false")
 	s.wantPrices("")
-	wantText(t, s.Entente("inbox", "--kind=change"), "Nothing needs you")
+	must(t, s.CheckInbox("--kind=change"))
 
 	s.Entente("sync", "edit", "billing", "--pass-through=true", "--yes")
 	s.agents.AwaitIdle(t)

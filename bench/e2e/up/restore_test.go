@@ -114,7 +114,7 @@ func TestFailedRestoreIsRepeatedAndStaysPaused(t *testing.T) {
 	// The first attempt fails before the hub runs. A start without the flags must not set up a new installation.
 	occupied, err := net.Listen("tcp", hubAddress)
 	must(t, err)
-	wantRefusal(t, binary, in.Dir, "the hub cannot use port", lost.flags...)
+	wantRefusal(t, binary, in.Dir, "start.listen", lost.flags...)
 	must(t, occupied.Close())
 	wantRefusal(t, binary, in.Dir, "restore into this directory is not finished")
 

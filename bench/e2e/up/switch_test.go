@@ -111,7 +111,7 @@ func (s *switchover) wantSynced(tickets, issues int, agents ...*instance) {
 	rig.Within(s, 2*time.Minute, "the new comments", check)
 	for _, in := range agents {
 		in.Entente("verify")
-		wantText(s.T, in.Entente("inbox"), "Nothing needs you")
+		must(s, in.CheckInbox())
 	}
 	must(s, check())
 }

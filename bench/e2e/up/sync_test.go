@@ -15,6 +15,7 @@ import (
 
 	_ "modernc.org/sqlite" // the application's driver
 
+	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 )
@@ -76,6 +77,13 @@ func (in *instance) wantFailure(message string, args ...string) {
 	}
 }
 
+func (in *instance) wantNoSyncs() {
+	in.t.Helper()
+	if out := in.Entente("sync", "list", "--json"); out != "[]\n" {
+		in.t.Errorf("the syncs are %s", out)
+	}
+}
+
 func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 	t.Parallel()
 	dir := rig.Dir(t)
@@ -89,7 +97,7 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 
 	in.wantFailure("already sync in shop-copy", "sync", "create", "copy.db", "shop.db", "--yes")
 	wantText(t, in.Entente("sync", "list"), "shop-copy", "syncing")
-	wantText(t, in.Entente("doctor", "--check", "binding"), "its ids cannot be kept apart")
+	wantText(t, in.Entente("doctor", "--check", "binding"), tables.Inseparable)
 	wantText(t, strings.Join(strings.Fields(in.Entente("sync", "show", "shop-copy")), " "), "customer.name name <-> name")
 
 	// A hold ends with its sync.
@@ -111,7 +119,7 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 	if in.Entente("sync", "remove", "shop-copy", "--yes"); countHolds() > 0 {
 		t.Error("the hold has outlived its sync")
 	}
-	wantText(t, in.Entente("sync", "list"), "there are no syncs")
+	in.wantNoSyncs()
 	shop.await("1:Zoë:urgent 9:Anna:new")
 }
 
@@ -361,5 +369,5 @@ func TestRowsWithOneKeyArriveAfterOneGetsAnother(t *testing.T) {
 	for _, db := range []database{first, second} {
 		db.await("1:Zoë:- 2:Ana:gift 3:Ana:late " + want)
 	}
-	wantText(t, acme.Entente("inbox", "--all", "--kind=change,approval", "-o=wide")+globex.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"), "Nothing needs you.\nNothing needs you")
+	must(t, errors.Join(acme.CheckNoHolds(), globex.CheckNoHolds()))
 }

@@ -59,8 +59,8 @@ func (in *instance) try(args ...string) string {
 func (in *instance) wantNoTrace() {
 	in.t.Helper()
 	in.Entente("verify")
-	if text := in.Entente("inbox", "--all", "--kind=change,approval", "-o=wide"); !strings.Contains(text, "Nothing needs you") {
-		in.t.Errorf("the trial has left holds:\n%s", text)
+	if err := in.CheckNoHolds(); err != nil {
+		in.t.Errorf("the trial has left holds: %v", err)
 	}
 }
 

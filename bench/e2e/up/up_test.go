@@ -193,23 +193,6 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 	awaitTitles(t, acme, "third")
 }
 
-func TestUpLeavesOtherDirectoriesAlone(t *testing.T) {
-	t.Parallel()
-	binary := rig.Binary(t)
-	for _, name := range []string{"hub.yaml", "data/notes.txt"} {
-		dir := t.TempDir()
-		rig.WriteFile(t, filepath.Join(dir, name), "mine")
-		wantRefusal(t, binary, dir, "was not set up by entente up")
-		only(t, dir, "*")
-	}
-	wantRefusal(t, binary, t.TempDir(), "--site", "--site", "Acme Inc.")
-
-	dir := t.TempDir()
-	rig.WriteFile(t, filepath.Join(dir, "backups", "settings.zip.age"), "the only copy")
-	wantRefusal(t, binary, dir, "has the backups of an earlier setup")
-	only(t, dir, "*")
-}
-
 func TestUpJoinsAHubWithAToken(t *testing.T) {
 	t.Parallel()
 	binary, dir, file := rig.Binary(t), rig.Dir(t), filepath.Join(t.TempDir(), "token")

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
@@ -293,7 +294,7 @@ func (c *tracker) byMarker(t *testing.T) map[string]ticket {
 		one.Links, one.Comments = nil, slices.DeleteFunc(one.Comments, func(c simkit.Comment) bool { return rig.IsLinkNote(c.Text) })
 		count := len(one.Comments)
 		one.Comments = slices.DeleteFunc(one.Comments, func(c simkit.Comment) bool {
-			return strings.Contains(c.Text, "was deleted, or can no longer be reached")
+			return rig.Shows(c.Text, wording.Ended(rig.AnyTicket, wording.Deleted, true)) || rig.Shows(c.Text, wording.Ended(rig.AnyTicket, wording.Deleted, false))
 		})
 		c.endNotes[marker] = count - len(one.Comments)
 		if len(one.Comments) == 0 {

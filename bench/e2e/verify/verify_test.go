@@ -185,10 +185,8 @@ func (s *scene) expect(t *testing.T, stage string, results [2]rig.Verification, 
 func (s *scene) checkSystems(t *testing.T) {
 	t.Helper()
 	isWrong := func(p *plant) bool { return !p.failed && p.check() != nil }
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
-		if s.read(); !slices.ContainsFunc(s.plants, isWrong) || time.Now().After(deadline) {
-			break
-		}
+	if rig.Reaches(time.Minute, func() bool { s.read(); return !slices.ContainsFunc(s.plants, isWrong) }) {
+		return
 	}
 	for _, p := range s.plants {
 		if isWrong(p) {
