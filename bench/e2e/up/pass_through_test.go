@@ -72,7 +72,7 @@ func TestPassingStopsWhenAPartnerJoins(t *testing.T) {
 	s.agents.AwaitIdle(t)
 	s.setPrice("16")
 	s.wantPrices("15 USD")
-	s.wantFailure("came through another sync", "verify") // nobody has chosen that
+	s.wantFailure(`"reason": "withheld"`, "verify", "--json") // nobody has chosen that
 }
 
 func TestPassingCanBeTurnedOffAndOn(t *testing.T) {

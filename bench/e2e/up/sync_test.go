@@ -213,7 +213,7 @@ func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 		path := "/setup/connect?" + query
 		wantText(t, in.post(path, system...), "Show a preview")
 		form := []string{"a", "use:sqlite", "partner", "globex", "template", "mirror"}
-		wantText(t, in.post(path, form...), "Run them and continue")
+		wantText(t, in.post(path, form...), `value="PREPARE_RUN"`)
 		wantText(t, in.post(path, append(form, "prepare", "PREPARE_RUN")...), "/setup/preview?")
 		return in.revision(sync)
 	}
