@@ -135,7 +135,8 @@ func (d *document) keepType() error {
 func (d *document) keepRequester() error {
 	sharesNumber, _ := d.root.Child("share_number").Scalar()
 	linksByNumber := d.get("on_existing") == "link" && len(d.root.Child("link_by").Items()) == 0
-	if d.isTable() || sharesNumber != true && !linksByNumber {
+	hasNoTickets := d.isTable() || slices.Contains([]string{"csv", "mailchimp", "shopify", "stripe", "woocommerce"}, d.connector)
+	if hasNoTickets || sharesNumber != true && !linksByNumber {
 		return nil
 	}
 	return d.add("share_number", "false", "the name of a ticket's requester is still not shared with its number", "share_requester")

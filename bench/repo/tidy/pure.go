@@ -19,7 +19,7 @@ func PurePackages() []string {
 // impureExceptions returns the packages and files within those trees that are exempt.
 func impureExceptions() []string {
 	return []string{
-		"crdt/crdttest", "agent/binding/pactfile", "agent/binding/bindingfile", "agent/binding/builtin", "hub/health/metrics_node.go",
+		"crdt/crdttest", "crdt/formattest", "agent/binding/pactfile", "agent/binding/bindingfile", "agent/binding/builtin", "agent/binding/v02", "hub/health/metrics_node.go",
 		"proto/identity/authority", "proto/identity/agenttoken",
 	}
 }
