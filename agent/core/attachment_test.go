@@ -36,7 +36,7 @@ func (c *fakeTransfers) readAttachment(s *site, e effect.ReadAttachment) event.E
 	if c.readFault != nil {
 		return event.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Fault: c.readFault}
 	}
-	from, err := s.conn.(connectors.Downloader).Download(s.w.t.Context(), e.Key, e.Attachment)
+	from, err := s.client(e.System).(connectors.Downloader).Download(s.w.t.Context(), e.Key, e.Attachment)
 	if err != nil {
 		return event.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Fault: model.FaultOf(err)}
 	}

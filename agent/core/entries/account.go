@@ -21,12 +21,18 @@ func accountOf(c *connectors.Entry) string { return cmp.Or(c.Author.ID, c.Author
 // record has no entry of that account.
 func saveAccount(p *Planner) {
 	for _, c := range slices.Concat(plan.Notes(p.Rec), p.Rec.Comments(), p.Rec.Attachments()) {
-		account, millis := accountOf(&c), max(model.Millis(p.Rec.Updated), model.Millis(c.At))
-		if c.Author.Self && account != "" && millis > p.Shadow.Accounts.Get(account) {
-			accounts := p.Shadow.Accounts.Clone()
-			accounts.Set(account, millis)
-			p.EditShadow().Accounts = accounts
+		if account := accountOf(&c); c.Author.Self && account != "" {
+			raiseAccountTime(p, account, max(model.Millis(p.Rec.Updated), model.Millis(c.At)))
 		}
+	}
+}
+
+// raiseAccountTime sets an account's time in the shadow to millis, unless the shadow has a later time.
+func raiseAccountTime(p *Planner, account string, millis int64) {
+	if millis > p.Shadow.Accounts.Get(account) {
+		accounts := p.Shadow.Accounts.Clone()
+		accounts.Set(account, millis)
+		p.EditShadow().Accounts = accounts
 	}
 }
 

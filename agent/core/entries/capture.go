@@ -108,6 +108,7 @@ func captureCollections(p *Planner, in *plan.Intent) {
 		p.Do(plan.RecheckSoon)
 	}
 	saveAccount(p)
+	saveLossTime(p)
 	var attachments *collectionCtx
 	files := loadNewFiles(p, in)
 	for _, rule := range filesLast(p.Sys.Binding.Collections()) {
@@ -125,6 +126,7 @@ func captureCollections(p *Planner, in *plan.Intent) {
 			captureEntry(p, l, in, &l.observed[i])
 		}
 		withdrawFormerOriginals(p, l)
+		unshareMissingOriginals(p, l)
 		captureMissingEntries(p, l, in)
 		recoverCopyReports(p, rule)
 	}
@@ -155,8 +157,8 @@ func captureEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 	}
 	ready, problem := prepareNewEntry(p, l, in, c)
 	// A comment's new files are emitted before the comment. emitFilesOf does that, and returns true if the comment must wait for
-	// them.
-	if !ready || problem == nil && emitFilesOf(p, l, in, c, childIDOf(p, l, c)) {
+	// them. A comment that the pact has already does not wait: without its link, it would be copied into its own record.
+	if !ready || problem == nil && !isSent(p, l, c) && emitFilesOf(p, l, in, c, childIDOf(p, l, c)) {
 		return
 	}
 	if comment, wait := sentCommentOf(p, l, c); !wait && !holdPossibleCopy(p, l, in, c) {
@@ -169,7 +171,7 @@ func captureEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.E
 // as a copy, is not meant to be shared, or waits, for example for the hash of a file.
 func prepareNewEntry(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (ready bool, problem *model.Problem) {
 	// The entry was synced as part of a ticket that a user has merged into this ticket, or the agent wrote the entry itself.
-	if skipCarriedEntry(p, l, c) || c.Author.Self && recognizeOwnEntry(p, l, in, c) {
+	if skipCarriedEntry(p, l, c) || c.Author.Self && !isSent(p, l, c) && recognizeOwnEntry(p, l, in, c) {
 		return false, nil
 	}
 	// Another tool had synced the entry before an operator linked the record with its existing copy.
@@ -279,6 +281,11 @@ func matchOwnEntry(p *Planner, l *collectionCtx, c *connectors.Entry) (matched b
 		// link, the shadow digest or an earlier sync names c as its copy.
 		case c.Correlation == p.Correlation(p.Pact, e.child), linked && link.Key == c.Key && !link.Gone,
 			slices.Contains(saved.Copies, model.CopyHash(c.Key, e.child)), isOutdatedFormerCopy(p, l, c, e):
+			// If e was never edited, the system has added the further text of c, such as a footer.
+			if !e.deleted && enclosesEntry(l.collection, c, &input) && p.Desired(p.ChildKey(l.field, e.child, pact.FieldEntry)).Op.Base.Pred.IsZero() &&
+				!isOutdatedFormerCopy(p, l, c, e) {
+				sourceDigest = e.digest()
+			}
 		default:
 			if !addedAfterDeletion(p, l, c, e) {
 				unlinked = append(unlinked, e)
@@ -349,7 +356,10 @@ func emitNewEntry(p *Planner, l *collectionCtx, c *connectors.Entry, problem *mo
 		if life := p.Desired(live.Key); life.IsZero() {
 			p.Emit(&live)
 		}
-		compareEntry(p, l, nil, c, &shadow.EntryLink{Collection: rule.Collection(), Key: c.Key, Child: child, CreatedHere: true})
+		// The link is stored first, because an edit of the entry may have to wait.
+		link := new(l.originalLink(c, child))
+		putEntryLink(p, link)
+		compareEntry(p, l, nil, c, link)
 		return
 	}
 	if problem != nil {

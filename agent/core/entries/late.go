@@ -106,7 +106,7 @@ func holdPossibleCopy(p *Planner, l *collectionCtx, in *plan.Intent, c *connecto
 	mayHaveAdded := func(w *plan.Intent) bool { return w.Ambiguous() && isAfterMark(l.observed, w.Mark, c.Key) }
 	repeats := func(e entry) bool {
 		input := entryInputOf(l.rule, e.shownBy(p, c))
-		return c.Correlation == p.Correlation(p.Pact, e.child) || e.site != p.Config.Site && !e.deleted && entryMatches(p, collection, c, &input)
+		return c.Correlation == p.Correlation(p.Pact, e.child) || !cameFromHere(p, &e) && !e.deleted && entryMatches(p, collection, c, &input)
 	}
 	return p.HoldUnrecognized(model.Hold{
 		Record: child, Field: l.field, Key: p.Shadow.Key,

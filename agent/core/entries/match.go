@@ -37,7 +37,7 @@ func enclosesEntry(collection connectors.Collection, c *connectors.Entry, input 
 }
 
 // findEnclosedEntry finds the shared entry for a copy c that was written before a store was lost. Among the unlinked entries from
-// other sites, it returns the entry with the longest text that c contains. Failing that, it returns an entry of which c is a
+// other systems, it returns the entry with the longest text that c contains. Failing that, it returns an entry of which c is a
 // truncated copy, or nil.
 func findEnclosedEntry(p *Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
 	// IsRecovered is true if the store was ever restored from a backup or rebuilt.
@@ -46,11 +46,14 @@ func findEnclosedEntry(p *Planner, l *collectionCtx, c *connectors.Entry, unlink
 	}
 	body, longest := normalizedBody(c.Body), 0
 	for _, e := range unlinked {
+		if cameFromHere(p, e) {
+			continue
+		}
 		input := entryInputOf(l.rule, e.shownBy(p, c))
-		if e.site != p.Config.Site && best == nil && isTruncatedCopy(l.collection, c, &input) {
+		if best == nil && isTruncatedCopy(l.collection, c, &input) {
 			best = e
 		}
-		if text := normalizedBody(input.Body); e.site != p.Config.Site && len(text) > longest && strings.Contains(body, text) {
+		if text := normalizedBody(input.Body); len(text) > longest && strings.Contains(body, text) {
 			best, longest = e, len(text)
 		}
 	}

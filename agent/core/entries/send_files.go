@@ -164,7 +164,7 @@ func emitFilesOf(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.En
 	}
 	attachments := l.files.attachments
 	var ready []int
-	wait = len(l.files.waiting) > 0 && l.isUnlinked(c) // new comments keep their order
+	wait = len(l.files.waiting) > 0 && l.isUnlinked(c) && !isSent(p, l, c) // new comments keep their order
 	for _, i := range l.files.byComment[c.Key] {
 		file := &attachments.observed[i]
 		if !attachments.isUnlinked(file) || p.BudgetExhausted() {
@@ -173,7 +173,7 @@ func emitFilesOf(p *Planner, l *collectionCtx, in *plan.Intent, c *connectors.En
 		if isReady, problem := prepareNewEntry(p, attachments, in, file); isReady && problem == nil {
 			ready = append(ready, i)
 		}
-		wait = wait || isBeingHashed(p, file)
+		wait = wait || isBeingHashed(p, file) && !isSent(p, attachments, file)
 	}
 	for _, i := range ready {
 		if file := &attachments.observed[i]; !wait && !p.BudgetExhausted() && !holdPossibleCopy(p, attachments, in, file) {

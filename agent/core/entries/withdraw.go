@@ -189,15 +189,15 @@ type withholding struct {
 }
 
 // foreignEntries returns the local keys of the entries that the agent wrote for another sync, and that this sync must not pass
-// on. That includes an unlinked entry of the agent's account with a correlation key, because its sync may have been removed
-// since. It also includes an unlinked comment from an account that the agent used before; see account.go.
+// on. That includes every unlinked copy, because its sync may have been removed since, or a restore may have lost its original. It
+// also includes an unlinked comment from an account that the agent used before; see account.go.
 func foreignEntries(p *Planner, l *collectionCtx) map[string]bool {
 	copies := p.Copies[l.collection]
 	foreign := map[string]bool{}
 	for i := range l.observed {
 		c := &l.observed[i]
-		isByAgent := c.Author.Self && c.Correlation != "" || l.collection == connectors.Comments && isByEarlierAccount(p, c)
-		isUnlinkedCopy := isByAgent && l.isUnlinked(c)
+		isUnlinkedCopy := l.isUnlinked(c) &&
+			(isOwnCopy(p, l.rule, c) && !isSent(p, l, c) || l.collection == connectors.Comments && isByEarlierAccount(p, c))
 		if passes, known := copies[c.Key]; !passes && (known || isUnlinkedCopy) {
 			foreign[c.Key] = true
 		}

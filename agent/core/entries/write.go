@@ -64,6 +64,9 @@ func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []lo
 		}
 		copies = append(copies, copyOf(p, link))
 		c = copies[len(copies)-1].entry
+		if link.SharedDigest != e.digest() && awaitOriginal(p, e) {
+			return false
+		}
 	}
 	// A copy is exposed if it still shows content that its author has deleted, hidden or edited out. Removing that comes first.
 	if exposed := exposingCopies(p, rule, e, copies); len(exposed) > 0 {
@@ -92,7 +95,7 @@ func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []lo
 		return updateCopy(p, rule, e, localCopy{link, c})
 	}
 	// The file that this system has sent for an over-long text needs no copy here. relinkFullText restores its link if that was lost.
-	if relinkFullText(p, e) || !needsCopy(p, rule, e) {
+	if relinkFullText(p, e) || !needsCopy(p, rule, e) || awaitOriginal(p, e) {
 		return false
 	}
 	input := entryInputOf(rule, e)

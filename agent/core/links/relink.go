@@ -136,3 +136,24 @@ func isRecognizableOutOfScope(t *txn.Txn, system string, r *crdt.Register) (bool
 	life, err := t.DesiredRegister(r.Op.Key.Sibling(crdt.FieldLifecycle))
 	return t.Config.Systems[system].Capabilities.Correlation || t.IsOwnAuthor(life.Op.Author), err
 }
+
+// IsRebuildingElsewhere reports whether a system of this agent other than system has yet to read the shared record id again after
+// the store was lost or restored. A record that is paused or held does not count, because its read may never succeed.
+func IsRebuildingElsewhere(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
+	if !t.Self.IsRecovered() {
+		return false, nil
+	}
+	for _, other := range sameType(t, system) {
+		sh, err := t.LoadShadow(other, id)
+		if err != nil {
+			return false, err
+		}
+		if other == system || sh == nil || sh.State() != shadow.Synced || sh.Generation >= t.Self.Generation {
+			continue
+		}
+		if _, held, err := waits.LoadHold(t, other, id, ""); err != nil || !held {
+			return true, err
+		}
+	}
+	return false, nil
+}

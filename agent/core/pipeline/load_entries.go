@@ -39,6 +39,7 @@ func loadEntries(r *run) {
 		loadEntryLinks(r)
 		loadChildren(r)
 		loadFiles(r)
+		r.entries.OthersRebuilding = get(links.IsRebuildingElsewhere(r.t, r.System, r.Shadow.Shared()))(r)
 	}
 	for _, in := range append([]*plan.Intent{known.Write, r.Suspended}, known.Unconfirmed...) {
 		if isEntryWrite(in) {

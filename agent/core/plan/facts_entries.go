@@ -26,6 +26,8 @@ type EntryFacts struct {
 	// Copies has the local keys of the entries that the agent has added for other syncs. The value is true if this sync may pass the
 	// entry on.
 	Copies map[connectors.Collection]map[string]bool
+	// OthersRebuilding is true if another system of this agent has yet to read the record again after a store was lost.
+	OthersRebuilding bool
 	// Sums has the size and the checksum of each local file that the agent has read.
 	Sums map[FileKey]FileSum
 	// Fetched is true for each shared file whose content has arrived, and is ready to be written.

@@ -187,13 +187,16 @@ func (p *planner) changeTask(view *txn.Txn, sh *shadow.Record, f crdt.Field) (*t
 		Site: other.Side.String(), Ticket: other.Name(), Show: func(name crdt.Field, v value.Value) string { return p.showInNote(sh, name, v) },
 	}
 	var text string
+	recovered := view.Self.IsRecovered()
 	t := &task{record: sh.ID, key: sh.Key, subject: "change/" + string(f), digest: digestOf(r.Op.ID().String())}
 	t.prepare = func(ctx context.Context) (err error) {
 		text, t.public, err = p.chooseNote(ctx, rules, change)
 		return err
 	}
 	t.compose = func(rec *connectors.Record) (*note, error) {
-		if text == "" || r.Op.Base.Pred.IsZero() && repeatsLastChange(rec, text) { // an adopted record shares its value again
+		// An adopted record shares its value again, and a restore repeats the changes since the backup.
+		since := time.UnixMilli(r.Op.Stamp.Millis()).Add(systemio.ClockOffset(p.config.Object)).Truncate(time.Second)
+		if text == "" || repeatsLastChange(rec, text, func(at time.Time) bool { return r.Op.Base.Pred.IsZero() || recovered && !at.Before(since) }) {
 			return nil, nil
 		}
 		return &note{notemark.New(notemark.Change, r.Op.ID().String()), wording.Paragraph(text)}, nil
@@ -268,13 +271,13 @@ func (p *planner) showInNote(sh *shadow.Record, name crdt.Field, v value.Value) 
 	return wording.Value(showInline(field, v))
 }
 
-// repeatsLastChange reports whether the last note of a change in rec has the given CommonMark.
-func repeatsLastChange(rec *connectors.Record, markdown string) bool {
+// repeatsLastChange reports whether the last note of a change in rec has the given CommonMark, and a time that counts.
+func repeatsLastChange(rec *connectors.Record, markdown string, counts func(at time.Time) bool) bool {
 	for _, c := range slices.Backward(rec.Comments()) {
 		if notemark.Of(&c).Kind() == notemark.Change {
 			shown, _ := markup.VisibleText(cmp.Or(markup.Format(c.Format), markup.Plain), c.Body) // an unreadable note repeats nothing
 			text, err := markup.VisibleText(markup.Markdown, markdown)
-			return err == nil && strings.HasPrefix(shown, text)
+			return err == nil && strings.HasPrefix(shown, text) && counts(c.At)
 		}
 	}
 	return false
