@@ -9,7 +9,7 @@
 //
 // An Object implements [Source], [Sink] or both. It may also implement [Acker], [Watcher],
 // [Finder], [Downloader], [Discoverer], [Checker], [Pinger], [WriteChecker], [DryRunner], [Clocked],
-// [Linker], [Resolver], [HeaderReader] and [WebhookRegistrar]. A Connection may implement
+// [Linker], [PairKeyWriter], [Resolver], [HeaderReader] and [WebhookRegistrar]. A Connection may implement
 // [WebhookParser], [QuotaReporter] and [ScopeLister].
 //
 // All methods are safe for concurrent use and return promptly when their context ends. Returned

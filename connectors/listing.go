@@ -136,7 +136,8 @@ type Summary struct {
 	Fields map[string]value.Value
 	// Updated is Record.Updated.
 	Updated time.Time
-	// Foreign means that no Write created the record: it has another creator, or lacks a correlation key.
+	// Foreign means that no Write created the record: it has another creator, or lacks a correlation key. It is false for a
+	// record with a pair key, if the listing can show that key.
 	Foreign bool
 }
 

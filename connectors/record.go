@@ -32,6 +32,8 @@ type Record struct {
 	Revision string
 	// Correlation is the Write.Correlation that the record was created with, or "".
 	Correlation string
+	// PairKey is the text that [PairKeyWriter.SetPairKey] has stored in the record, or "".
+	PairKey string
 	// Fields holds the selected fields that the account may see. An empty field is
 	// present and null. A missing field is unknown, not empty.
 	Fields map[string]value.Value

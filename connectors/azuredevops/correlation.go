@@ -2,6 +2,7 @@ package azuredevops
 
 import (
 	"context"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -27,6 +28,31 @@ func correlationOf(w *workItem) string {
 		}
 	}
 	return ""
+}
+
+// pairKeyOf returns the pair key of a work item and the index of the hyperlink that has it, or -1.
+func pairKeyOf(w *workItem) (index int, pairKey string) {
+	for i, r := range w.Relations {
+		_, fragment, _ := strings.Cut(r.URL, "/_workitems#")
+		if text, err := url.QueryUnescape(fragment); err == nil && r.Rel == relHyperlink && connectors.HasPairKey(text) {
+			return i, text
+		}
+	}
+	return -1, ""
+}
+
+// SetPairKey implements connectors.PairKeyWriter with a hyperlink like that of a correlation key.
+func (o *object) SetPairKey(ctx context.Context, key connectors.Key, pairKey string) error {
+	_, err := o.modify(ctx, connectors.Write{Key: key, Quiet: true}, func(item *workItem) (ops []operation, _ error) {
+		switch i, current := pairKeyOf(item); {
+		case current == pairKey:
+			return nil, nil
+		case i >= 0:
+			ops = append(ops, removeRelation(i))
+		}
+		return append(ops, addRelation(relHyperlink, o.webURL()+"#"+url.QueryEscape(pairKey), "Added by Entente. This link prevents duplicates.")), nil
+	})
+	return err
 }
 
 // Find implements connectors.Finder. WIQL cannot search hyperlinks, so it lists the work

@@ -129,6 +129,7 @@ func (o *object) record(ctx context.Context, w *workItem, sel connectors.Selecti
 	if rec.CreatedBy.Self { // a user's copy of a work item has its hyperlinks too
 		rec.Correlation = correlationOf(w)
 	}
+	_, rec.PairKey = pairKeyOf(w)
 	t, err := o.timelineOf(ctx, w)
 	if err != nil {
 		return connectors.Record{}, err

@@ -105,6 +105,7 @@ var allCases = []testCase{
 
 	// link_cases.go
 	{"link-no-side-effects", testLinkNoSideEffects, writing(isLinker), "a link that changes a field or adds a comment would be synced as an edit"},
+	{"pair-key", testPairKey, reading(isSink, is[connectors.PairKeyWriter]()), "after a restore, the agent finds a link that a person made by its pair key"},
 	{"link-replaced", testLinkReplaced, writing(isLinker, hook("Links")), "the agent repeats SetLink after errors and restarts"},
 	{"link-hostile-text", testLinkHostileText, writing(isLinker, hook("Links")), "the number and the URL of a link come from another company"},
 	{"link-scope-enforced", testLinkScopeEnforced, writing(isLinker, hasOutside), "a partner must never reach the records of another customer"},

@@ -105,3 +105,26 @@ func testLinkScopeEnforced(c *check) {
 		c.wantClass("SetLink on a record outside the scope", err, connectors.ClassNotFound)
 	}
 }
+
+func testPairKey(c *check) {
+	for _, correlation := range []string{"", c.newCorrelation()} {
+		w := c.correlatedCreate()
+		w.Correlation = correlation
+		key := c.write(w).Key
+		before := c.read(key)
+		for _, digit := range []string{"1", "2", "2"} {
+			pairKey := connectors.PairKeyPrefix + "aZ-_" + strings.Repeat(digit, 78)
+			err := c.object.(connectors.PairKeyWriter).SetPairKey(c.ctx, key, pairKey)
+			if errors.Is(err, errors.ErrUnsupported) {
+				c.wantClass("SetPairKey without room", err, connectors.ClassInvalid)
+				pairKey, err = "", nil
+			}
+			c.must("SetPairKey", err)
+			after := c.read(key)
+			if after.PairKey != pairKey || after.Correlation != before.Correlation || len(after.Comments()) != len(before.Comments()) {
+				c.errorf("after SetPairKey, the record has the pair key %q, the correlation key %q and %d comments, want %q, %q and %d",
+					after.PairKey, after.Correlation, len(after.Comments()), pairKey, before.Correlation, len(before.Comments()))
+			}
+		}
+	}
+}

@@ -19,27 +19,47 @@ const correlationProperty = "entente"
 
 type correlationValue struct {
 	Correlation string `json:"correlation"`
+	PairKey     string `json:"pairKey,omitempty"` // only in an issue
 }
 
 // addCorrelation adds the property to the body of a create request.
 func addCorrelation(body map[string]any, correlation string) {
 	if correlation != "" {
-		body["properties"] = []any{map[string]any{"key": correlationProperty, "value": correlationValue{correlation}}}
+		body["properties"] = []any{map[string]any{"key": correlationProperty, "value": correlationValue{Correlation: correlation}}}
 	}
 }
 
-// decodeCorrelation returns "" for a property that is missing or not ours.
-func decodeCorrelation(raw json.RawMessage) string {
-	var v correlationValue
+// decodeKeys returns the zero value for a property that is missing or not ours.
+func decodeKeys(raw json.RawMessage) (v correlationValue) {
 	if json.Unmarshal(raw, &v) != nil {
-		return ""
+		return correlationValue{}
 	}
-	return v.Correlation
+	return v
 }
 
-// rememberCorrelation caches the key of an issue that was fetched with its property.
+func decodeCorrelation(raw json.RawMessage) string { return decodeKeys(raw).Correlation }
+
+// rememberCorrelation caches the keys of an issue that was fetched with its property.
 func (c *connection) rememberCorrelation(iss *issue) {
-	c.correlations.put(issueRef(iss.ID), decodeCorrelation(iss.Properties[correlationProperty]))
+	keys := decodeKeys(iss.Properties[correlationProperty])
+	c.correlations.put(issueRef(iss.ID), keys.Correlation)
+	c.pairKeys.put(iss.ID, keys.PairKey)
+}
+
+// SetPairKey implements connectors.PairKeyWriter with the issue's property.
+// https://developer.atlassian.com/cloud/jira/platform/rest/v3/api-group-issue-properties/
+func (o *object) SetPairKey(ctx context.Context, key connectors.Key, pairKey string) error {
+	id := string(key)
+	iss, err := o.getInScope(ctx, id, parts{correlation: true})
+	if err != nil {
+		return connectors.NotWritten(err)
+	}
+	keys := correlationValue{decodeCorrelation(iss.Properties[correlationProperty]), pairKey}
+	if err := o.send(ctx, httpx.Put("set property of issue "+id, "issue/"+id+"/properties/"+correlationProperty, keys), nil); err != nil {
+		return err
+	}
+	o.pairKeys.put(id, pairKey)
+	return nil
 }
 
 func issueRef(id string) string                          { return "issue/" + id }

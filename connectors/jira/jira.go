@@ -162,6 +162,8 @@ type connection struct {
 
 	// Correlation keys never change, and most responses do not include them.
 	correlations memo
+	// pairKeys has the pair key that each issue had when it was last fetched.
+	pairKeys memo
 	// mediaNames has the names of the files that texts show on Cloud, by their media id.
 	mediaNames memo
 

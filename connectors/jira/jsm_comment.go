@@ -42,7 +42,7 @@ func (o *object) addCommentWithFiles(ctx context.Context, id string, w connector
 	}
 	if w.Correlation != "" {
 		// This API takes no properties. If the key cannot be stored, the agent recognizes the comment by its text.
-		r := httpx.Put(op, "/"+o.apiPath+"comment/"+comment+"/properties/"+correlationProperty, correlationValue{w.Correlation})
+		r := httpx.Put(op, "/"+o.apiPath+"comment/"+comment+"/properties/"+correlationProperty, correlationValue{Correlation: w.Correlation})
 		if o.send(ctx, r, nil) == nil {
 			o.correlations.put(entryRef(connectors.Comments, comment), w.Correlation)
 		}

@@ -59,7 +59,7 @@ func (o *object) searchItems(ctx context.Context, q connectors.Query, jql string
 			return searchPage{}, nil, err
 		}
 		maps.DeleteFunc(summaries.table, func(_ string, f field) bool { return !q.Summarizes(f.FieldSchema) })
-		s.fields = lists.SortedSet(append(summaries.table.ids(), "creator"))
+		s.fields, s.withCorrelation = lists.SortedSet(append(summaries.table.ids(), "creator")), true
 	}
 	var found searchPage
 	var records map[string]*connectors.Record
@@ -86,7 +86,8 @@ func (r *reader) summary(iss *issue) *connectors.Summary {
 	if r.setFields(&rec, iss) != nil { // the agent's Read reports the error
 		return nil
 	}
-	return &connectors.Summary{Fields: rec.Fields, Updated: iss.Fields.Updated.Time, Foreign: !actor(iss.Fields.Creator, r.account).Self}
+	foreign := !actor(iss.Fields.Creator, r.account).Self && decodeKeys(iss.Properties[correlationProperty]).PairKey == ""
+	return &connectors.Summary{Fields: rec.Fields, Updated: iss.Fields.Updated.Time, Foreign: foreign}
 }
 
 // hasCoarseRevision reports whether the issue's update time may have been cut to

@@ -282,9 +282,10 @@ func (r *reader) rememberUsers(iss *issue) {
 
 func (r *reader) record(ctx context.Context, iss *issue) (connectors.Record, error) {
 	correlation, _ := r.correlations.get(issueRef(iss.ID))
+	pairKey, _ := r.pairKeys.get(iss.ID)
 	rec := connectors.Record{
 		Key: connectors.Key(iss.ID), Number: iss.Key, URL: r.siteURL + "/browse/" + url.PathEscape(iss.Key),
-		Revision: r.revision(iss), Correlation: correlation, Restricted: iss.isRestricted(),
+		Revision: r.revision(iss), Correlation: correlation, PairKey: pairKey, Restricted: iss.isRestricted(),
 		Created: iss.Fields.Created.Time, Updated: iss.Fields.Updated.Time, CreatedBy: actor(iss.Fields.Creator, r.account),
 	}
 	if reporter := usersIn(iss.Fields.raw["reporter"]); len(reporter) == 1 {

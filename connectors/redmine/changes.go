@@ -122,7 +122,8 @@ func (p *project) listSummarized(ctx context.Context, q connectors.Query, query 
 		switch err := p.readFields(ctx, table, &i, &rec); {
 		case err == nil:
 			i.nameFields(&rec)
-			list.Issues[n].summary = &connectors.Summary{Fields: rec.Fields, Updated: i.Updated.UTC(), Foreign: i.Author.ID != m.accountID}
+			foreign := i.Author.ID != m.accountID && !connectors.HasPairKey(i.customText(p.options.CorrelationField))
+			list.Issues[n].summary = &connectors.Summary{Fields: rec.Fields, Updated: i.Updated.UTC(), Foreign: foreign}
 		case connectors.ClassOf(err) != connectors.ClassMalformed: // which the agent's Read reports
 			return list, err
 		}

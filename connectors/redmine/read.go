@@ -155,9 +155,9 @@ func (p *project) record(ctx context.Context, i *issue, sel connectors.Selection
 	id := string(i.key())
 	rec := connectors.Record{
 		Key: i.key(), Number: "#" + id, URL: p.env.BaseURL() + "/issues/" + id,
-		Correlation: i.customText(p.options.CorrelationField), Restricted: i.Private,
-		Created: i.Created.UTC(), Updated: i.Updated.UTC(),
+		Restricted: i.Private, Created: i.Created.UTC(), Updated: i.Updated.UTC(),
 	}
+	rec.Correlation, rec.PairKey = connectors.SplitKeyField(i.customText(p.options.CorrelationField))
 	if i.Allowed != nil {
 		rec.Workflows = map[string]connectors.Workflow{fieldStatus: {i.Status.Name: i.Allowed.Names()}}
 	}

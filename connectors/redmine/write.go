@@ -72,6 +72,27 @@ func (p *project) create(ctx context.Context, w connectors.Write) (connectors.Ke
 	return i.key(), nil, nil
 }
 
+// SetPairKey implements connectors.PairKeyWriter with the correlation field.
+func (p *project) SetPairKey(ctx context.Context, key connectors.Key, pairKey string) error {
+	op := "set pair key of issue " + string(key)
+	m, err := p.metadata.Get(ctx, p.loadMetadata)
+	if err != nil {
+		return connectors.NotWritten(err)
+	}
+	id, err := p.correlationField(m, op)
+	if err != nil {
+		return err
+	}
+	i, err := p.getIssue(ctx, key, "")
+	if err != nil {
+		return connectors.NotWritten(err)
+	}
+	if other, _ := connectors.SplitKeyField(i.customText(p.options.CorrelationField)); other != "" {
+		return p.NoLink("the correlation field is in use")
+	}
+	return p.putIssue(ctx, op, key, map[string]any{customValues: map[string]any{strconv.Itoa(id): pairKey}})
+}
+
 // update makes three calls. The first checks the scope and rejects the changes that Redmine is
 // known to ignore. The last reads the issue back and detects other ignored fields.
 func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.Record, error) {

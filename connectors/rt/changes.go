@@ -156,7 +156,8 @@ func (q *queue) summary(m *metadata, query connectors.Query, t *ticket) *connect
 	if slices.Contains(query.Summarize, fieldOwner) {
 		fields[fieldOwner] = t.Owner.asOwner()
 	}
-	return &connectors.Summary{Fields: fields, Updated: t.LastUpdated.UTC(), Foreign: t.Creator.Login != "" && !t.Creator.actor(m).Self}
+	foreign := t.Creator.Login != "" && !t.Creator.actor(m).Self && !connectors.HasPairKey(m.correlation(t.Custom))
+	return &connectors.Summary{Fields: fields, Updated: t.LastUpdated.UTC(), Foreign: foreign}
 }
 
 // addRevisions finds the newest transaction of each ticket, which saves the caller several calls

@@ -114,9 +114,10 @@ func (q *queue) record(ctx context.Context, t *ticket, history []transaction, se
 	id := t.ID.String()
 	rec := connectors.Record{
 		Key: connectors.Key(id), Number: "#" + id, URL: q.env.BaseURL() + "/Ticket/Display.html?id=" + id,
-		Revision: t.revision, Correlation: m.correlation(t.Custom), Deleted: t.Status == statusDeleted,
+		Revision: t.revision, Deleted: t.Status == statusDeleted,
 		Created: t.Created.UTC(), Updated: t.LastUpdated.UTC(), CreatedBy: t.Creator.actor(m),
 	}
+	rec.Correlation, rec.PairKey = connectors.SplitKeyField(m.correlation(t.Custom))
 	if rec.Fields, err = m.table.Read(q.env.Name, m.document(t), connectors.Selection{}); err != nil {
 		return rec, err
 	}

@@ -90,6 +90,28 @@ func (q *queue) create(ctx context.Context, w connectors.Write) (connectors.Key,
 	return connectors.Key(out.ID), nil
 }
 
+// SetPairKey implements connectors.PairKeyWriter with the correlation field.
+func (q *queue) SetPairKey(ctx context.Context, key connectors.Key, pairKey string) error {
+	op := "set pair key of ticket " + string(key)
+	m, err := q.metadata.Get(ctx, q.loadMetadata)
+	if err != nil {
+		return connectors.NotWritten(err)
+	}
+	id, err := q.correlationField(m, op)
+	if err != nil {
+		return err
+	}
+	t, err := q.getTicket(ctx, key)
+	if err != nil {
+		return connectors.NotWritten(err)
+	}
+	if other, _ := connectors.SplitKeyField(m.correlation(t.Custom)); other != "" {
+		return q.NoLink("the correlation field is in use")
+	}
+	_, err = q.put(ctx, op, connectors.Write{Key: key}, map[string]any{customValues: map[string]any{id: pairKey}}, 1)
+	return err
+}
+
 func (q *queue) update(ctx context.Context, op string, t *ticket, w connectors.Write) (*connectors.Record, error) {
 	_, body, custom, err := q.encode(ctx, w)
 	if err != nil {

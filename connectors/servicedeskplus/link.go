@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -17,19 +18,11 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	if o.scope.LinkField == "" {
 		return o.NoLink("scope.link_field is not set")
 	}
-	all, err := o.allFields(ctx)
-	if err != nil {
-		return connectors.NotWritten(err)
-	}
-	f, err := o.reservedField(all, "link_field", o.scope.LinkField)
+	f, current, err := o.readLine(ctx, key, "link_field", o.scope.LinkField)
 	if err != nil {
 		return err
 	}
-	d, err := o.fetch(ctx, key)
-	if err != nil {
-		return connectors.NotWritten(err)
-	}
-	limit, current := cmp.Or(f.MaxLength, maxLineLength), text(flatten(d), f.Name)
+	limit := cmp.Or(f.MaxLength, maxLineLength)
 	line := strings.TrimSpace(link.Title() + " " + link.URL)
 	if utf8.RuneCountInString(line) > limit {
 		line = link.Title()
@@ -42,7 +35,43 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	case utf8.RuneCountInString(line) > limit:
 		return o.NoLink("the link is too long for the link field")
 	}
-	body, err := all.Write(o.env.Name, map[string]value.Value{f.Name: value.Text(line)})
+	return o.setLine(ctx, key, f, line)
+}
+
+// SetPairKey implements connectors.PairKeyWriter with Scope.CorrelationField.
+func (o *object) SetPairKey(ctx context.Context, key connectors.Key, pairKey string) error {
+	if o.scope.CorrelationField == "" {
+		return o.NoLink("scope.correlation_field is not set")
+	}
+	f, current, err := o.readLine(ctx, key, "correlation_field", o.scope.CorrelationField)
+	if err != nil {
+		return err
+	}
+	if other, _ := connectors.SplitKeyField(current); other != "" || utf8.RuneCountInString(pairKey) > cmp.Or(f.MaxLength, maxLineLength) {
+		return o.NoLink("the correlation field is in use, or too short")
+	}
+	return o.setLine(ctx, key, f, pairKey)
+}
+
+// readLine returns the field that a setting reserves, and its text in a record.
+func (o *object) readLine(ctx context.Context, key connectors.Key, setting, name string) (f schema.Field, line string, _ error) {
+	all, err := o.allFields(ctx)
+	if err != nil {
+		return f, "", connectors.NotWritten(err)
+	}
+	if f, err = o.reservedField(all, setting, name); err != nil {
+		return f, "", err
+	}
+	d, err := o.fetch(ctx, key)
+	if err != nil {
+		return f, "", connectors.NotWritten(err)
+	}
+	return f, text(flatten(d), f.Name), nil
+}
+
+// setLine sets a reserved field of a record.
+func (o *object) setLine(ctx context.Context, key connectors.Key, f schema.Field, line string) error {
+	body, err := schema.Table{f}.Write(o.env.Name, map[string]value.Value{f.Name: value.Text(line)})
 	if err != nil {
 		return err
 	}

@@ -140,6 +140,7 @@ func (o *object) record(ctx context.Context, all schema.Table, d document, sel c
 	if correlation := text(flat, o.scope.CorrelationField); schema.IsCorrelation(correlation) {
 		rec.Correlation = correlation
 	}
+	_, rec.PairKey = connectors.SplitKeyField(text(flat, o.scope.CorrelationField))
 	for _, f := range table {
 		if p := personOf(child(flat, f.Path)); f.Kind == connectors.FieldPerson && sel.HasField(f.Name) && p.Ref() != "" {
 			rec.People[p.Ref()] = p

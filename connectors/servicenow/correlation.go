@@ -93,7 +93,8 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 		return nil
 	case !visible:
 		return unsupported("the account may not read the field")
-	case current != "" && !strings.HasPrefix(unescapeValue(current), link.Label+": "), id != "" && !strings.HasPrefix(id, correlationPrefix):
+	case current != "" && !strings.HasPrefix(unescapeValue(current), link.Label+": "),
+		id != "" && !strings.HasPrefix(id, correlationPrefix) && !connectors.HasPairKey(id):
 		return unsupported("another link or integration uses the field")
 	}
 	after, err := o.patch(ctx, key, map[string]any{fieldCorrelationDisplay: text})
@@ -104,4 +105,25 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 		return unsupported("the account may not write the field")
 	}
 	return nil
+}
+
+// SetPairKey implements connectors.PairKeyWriter with the correlation field.
+func (o *object) SetPairKey(ctx context.Context, key connectors.Key, pairKey string) error {
+	t, err := o.describe(ctx)
+	if err != nil {
+		return connectors.NotWritten(err)
+	}
+	if f, ok := t.fields.Lookup(o.correlationField); !ok || utf8.RuneCountInString(pairKey) > f.MaxLength {
+		return o.NoLink("the table has no correlation field that is long enough")
+	}
+	r, err := o.getRecord(ctx, key, o.correlationField)
+	if err != nil {
+		return connectors.NotWritten(err)
+	}
+	text, visible := r[o.correlationField]
+	if other, _ := connectors.SplitKeyField(text); other != "" || !visible {
+		return o.NoLink("the correlation field is in use, or hidden from the account")
+	}
+	_, err = o.patch(ctx, key, map[string]any{o.correlationField: pairKey})
+	return err
 }

@@ -87,17 +87,20 @@ func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page,
 
 // listing returns the query for the records of a listing.
 func (o *object) listing(t *table, q connectors.Query) query {
-	records := o.scoped("", summaryColumns(t, q)...)
+	records := o.scoped("", o.summaryColumns(t, q)...)
 	records.partial = true
 	return records
 }
 
 // summaryColumns returns the columns that summarize needs.
-func summaryColumns(t *table, q connectors.Query) []string {
+func (o *object) summaryColumns(t *table, q connectors.Query) []string {
 	if q.Summarize == nil {
 		return nil
 	}
 	columns := append(t.walkColumns(summarySelection(q)), fieldCreatedBy)
+	if o.correlationField != None {
+		columns = append(columns, o.correlationField)
+	}
 	for _, f := range t.fields.Summarized(q) {
 		columns = append(columns, f.Name)
 	}
@@ -125,7 +128,8 @@ func (o *object) summarize(ctx context.Context, t *table, q connectors.Query, ro
 	summaries := make(map[string]*connectors.Summary, len(rows))
 	for _, r := range rows {
 		creator, known := r[fieldCreatedBy]
-		s := &connectors.Summary{Fields: map[string]value.Value{}, Updated: r.time(fieldUpdated), Foreign: known && !users.actor(creator).Self}
+		foreign := known && !users.actor(creator).Self && !connectors.HasPairKey(r[o.correlationField])
+		s := &connectors.Summary{Fields: map[string]value.Value{}, Updated: r.time(fieldUpdated), Foreign: foreign}
 		for _, f := range fields {
 			switch text, ok := r[f.Name]; {
 			case !ok:

@@ -210,6 +210,7 @@ func (o *object) record(t *table, s *stored, sel connectors.Selection, users dir
 		rec.Restricted = rec.Restricted || flag == "true"
 	}
 	rec.Correlation = o.correlationOf(r, rec.CreatedBy)
+	_, rec.PairKey = connectors.SplitKeyField(r[o.correlationField])
 	decode := func(f schema.Field, text string) (value.Value, error) {
 		if f.Kind != connectors.FieldPerson || text == "" {
 			return f.Decode(text)

@@ -320,7 +320,7 @@ func (o *object) summarize(ctx context.Context, q connectors.Query, items []conn
 		}
 		lookup.Rename(&connectors.Record{Fields: fields}, fieldGroup, m.groupNames)
 		delete(fields, fieldOrganization) // its name takes a call
-		items[i].Summary = &connectors.Summary{Fields: fields, Updated: t.UpdatedAt, Foreign: t.correlation() == ""}
+		items[i].Summary = &connectors.Summary{Fields: fields, Updated: t.UpdatedAt, Foreign: t.correlation() == "" && t.pairKey() == ""}
 	}
 	return nil
 }

@@ -58,8 +58,8 @@ func (o *object) record(ctx context.Context, s *snapshot, sel connectors.Selecti
 		Key: t.key(), URL: o.env.BaseURL() + "/agent/tickets/" + formatID(t.ID),
 		Correlation: t.correlation(), Created: t.CreatedAt, Updated: t.UpdatedAt,
 		Restricted: o.scope.Group == "" && public != nil && !*public,
-		Final:      t.Status == statusClosed,
-		Fields:     fields, People: map[string]connectors.Person{},
+		Final:      t.Status == statusClosed, PairKey: t.pairKey(),
+		Fields: fields, People: map[string]connectors.Person{},
 	}}
 	for name, v := range fields {
 		fields[name] = b.resolvePerson(name, v)

@@ -84,6 +84,11 @@ func (t *ticket) correlation() string {
 	return ""
 }
 
+func (t *ticket) pairKey() string {
+	_, key := connectors.SplitKeyField(t.ExternalID)
+	return key
+}
+
 // revision identifies the state of a ticket with that many comments. updated_at has whole seconds,
 // so the content distinguishes the states within one second.
 func (t *ticket) revision(comments int) string {

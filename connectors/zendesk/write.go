@@ -189,6 +189,20 @@ func (o *object) create(ctx context.Context, w connectors.Write) connectors.Writ
 	return o.result(ctx, w, o.keep(&snapshot{}, created), true)
 }
 
+// SetPairKey implements connectors.PairKeyWriter with the ticket's external ID.
+func (o *object) SetPairKey(ctx context.Context, key connectors.Key, pairKey string) error {
+	s, _, err := o.safeUpdate(ctx, connectors.Write{Key: key}, func(s *snapshot) ticketBody {
+		if other, current := connectors.SplitKeyField(s.ticket.ExternalID); other != "" || current == pairKey || s.ticket.Status == statusClosed {
+			return nil
+		}
+		return ticketBody{"external_id": pairKey}
+	})
+	if err == nil && s.ticket.ExternalID != pairKey {
+		return o.NoLink("the ticket is closed, or has another external ID")
+	}
+	return err
+}
+
 // keep stores and returns the state of a ticket after a write.
 func (c *connection) keep(before *snapshot, resp writeResponse) *snapshot {
 	s := &snapshot{ticket: resp.Ticket, audits: before.audits, at: c.env.Now()}

@@ -179,7 +179,7 @@ func (c *Client) Lacks(op, part string) *connectors.Error {
 	return c.Malformed(op, "the response lacks "+part)
 }
 
-// NoLink returns the error of a connectors.Linker that cannot show a link.
+// NoLink returns the error of a connectors.Linker that cannot show a link, or of a connectors.PairKeyWriter that cannot store a key.
 func (c *Client) NoLink(reason string) *connectors.Error {
 	e := c.Rejected("set link", "", reason)
 	e.Err = errors.ErrUnsupported

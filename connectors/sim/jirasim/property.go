@@ -33,17 +33,25 @@ func withProperties(old object, list []property) (object, error) {
 
 func setCommentProperty(c *call) (any, error) {
 	id, _ := strconv.Atoi(c.PathValue("id")) // no comment has the ID 0
-	n, p := c.commentByID(id), property{Key: c.PathValue("key")}
+	n := c.commentByID(id)
 	if n == nil {
 		return nil, fail(404, "The comment does not exist.")
 	}
+	return setProperty(c, &n.properties)
+}
+
+// setIssueProperty leaves the issue's update time as it is, as Jira does.
+func setIssueProperty(c *call, is *issue) (any, error) { return setProperty(c, &is.properties) }
+
+func setProperty(c *call, properties *object) (any, error) {
+	p := property{Key: c.PathValue("key")}
 	if err := c.decode(&p.Value); err != nil {
 		return nil, err
 	}
-	merged, err := withProperties(n.properties, []property{p})
+	merged, err := withProperties(*properties, []property{p})
 	if err != nil {
 		return nil, err
 	}
-	n.properties = merged
+	*properties = merged
 	return simkit.Created(nil), nil
 }

@@ -37,6 +37,7 @@ func (s *Site) registerRoutes() {
 		s.route("DELETE "+path+"/{id}", write, onIssue(kind.delete))
 	}
 	s.route("PUT comment/{id}/properties/{key}", write, setCommentProperty)
+	s.route("PUT issue/{issue}/properties/{key}", write, onIssue(setIssueProperty))
 	s.routeAPI("GET "+s.apiPath+"/project/{project}", read, browsable(onProject(getProject)))
 	if s.cloud {
 		simkit.Routes[handler]{

@@ -45,3 +45,12 @@ func (s *System) Links(key connectors.Key) []connectors.Link {
 	}
 	return nil
 }
+
+// SetPairKey stores a pair key in a record, as a connectors.PairKeyWriter does. It does not change the record's revision.
+func (s *System) SetPairKey(key connectors.Key, pairKey string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.records[key]; r != nil {
+		r.pairKey = pairKey
+	}
+}

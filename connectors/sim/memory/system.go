@@ -135,6 +135,7 @@ type record struct {
 	project     string
 	fields      map[string]value.Value
 	correlation string
+	pairKey     string
 	created     time.Time
 	createdBy   string
 	updated     time.Time
@@ -305,7 +306,7 @@ func (s *System) view(r *record, account string) connectors.Record {
 		return a
 	}
 	rec := connectors.Record{
-		Key: r.key, Number: "T-" + string(r.key), Revision: s.revision(r), Correlation: r.correlation,
+		Key: r.key, Number: "T-" + string(r.key), Revision: s.revision(r), Correlation: r.correlation, PairKey: r.pairKey,
 		Fields: maps.Clone(r.fields), Deleted: r.deleted, Restricted: r.restricted, Created: r.created, Updated: r.updated,
 		CreatedBy: person(actorNamed(r.createdBy)),
 		History:   slices.Clone(r.history),
