@@ -124,6 +124,9 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if err := links.AdvanceExisting(t, system, func() (bool, error) { return scan.IsBackfilling(t, system) }); err != nil {
 		return err
 	}
+	if err := links.ReadOlderLinks(t, system); err != nil {
+		return err
+	}
 	// Some systems have waited to learn which links of an earlier sync apply. A sweep now finds the records that had those links.
 	seeking, err := links.EndSeeking(t, system)
 	if err != nil {

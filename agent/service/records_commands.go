@@ -421,8 +421,8 @@ func (s *RecordService) changeLink(ctx context.Context, t *ticket, e event.LinkC
 	return result.Refusal, nil
 }
 
-// repeatLink runs an answered /link again if a restore has lost its link. Unlike a copy, neither of its tickets has a
-// correlation key that shows the pair.
+// repeatLink runs an answered /link again if a restore has lost its link, and neither of its tickets has a pair key that
+// shows the link.
 func (s *RecordService) repeatLink(ctx context.Context, tickets []*ticket, note *connectors.Entry, number string, answer *connectors.Entry) error {
 	isRevoked := func(e connectors.Entry) bool {
 		c, _ := notemark.ParseCommand(&e)

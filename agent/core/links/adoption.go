@@ -31,7 +31,7 @@ import (
 //   - A restore has lost the link. The copy's correlation key then gives the record ID, which was derived from the original's
 //     local key. The local key cannot be computed from the ID, so the first listing indexes the copies by ID, and a sweep then
 //     finds their originals. The correlation key may also be from an ended sync, whose copy this sync had adopted or would have
-//     adopted.
+//     adopted. A link that a person has made is found by its pair key instead; see pair_restore.go.
 //
 // A sync with a partner loses no link in a restore, because the partner reseeds the hub.
 //
@@ -65,8 +65,8 @@ func FormerLink(t *txn.Txn, system string, key connectors.Key) (none shadow.Form
 	f, err := storedFormer(t, system, key)
 	switch {
 	// The stored link is the answer as it is, unless both sides are this site's systems and there is no key. An operator's
-	// unlink always stands.
-	case err != nil, !isKeylessWithinSite(p, lineage), f.State == shadow.FormerUnlinked:
+	// unlink always stands, and so does a link that a pair key has shown.
+	case err != nil, !isKeylessWithinSite(p, lineage), f.State == shadow.FormerUnlinked, f.State == shadow.FormerLost:
 		return f, err
 	case f.State != shadow.FormerNone:
 		return withOtherSide(t, system, f)
@@ -93,6 +93,9 @@ func lostLink(t *txn.Txn, system string, key connectors.Key) (none shadow.Former
 		ids = append(ids, id)
 	}
 	for _, id := range ids {
+		if replaced, err := isClaimed(t, system, id, key); err != nil || replaced {
+			return shadow.Former{Record: id, State: shadow.FormerUnlinked}, err
+		}
 		for _, other := range sameType(t, system) {
 			if copies, err := shadow.ListUnlinked(t.Tx, other, id); err != nil || len(copies) == 1 && other != system {
 				return shadow.Former{Record: id, State: shadow.FormerLost, EndedMillis: t.Now}, err
@@ -148,8 +151,10 @@ func LoadAdoption(t *txn.Txn, rc *plan.Context, facts *plan.LocalFacts) error {
 	}
 	// A different time of creation means that a newer record has reused the local key.
 	if f.State != shadow.FormerNone && (f.Created == 0 || f.Created == model.Millis(rc.Rec.Created)) {
-		facts.Adoption, facts.Undecided = f, rc.Sys.Lineage.IsAlone()
-		return nil
+		if facts.Adoption, facts.Undecided = f, rc.Sys.Lineage.IsAlone(); f.State == shadow.FormerLost {
+			facts.Undecided, err = isIndexingCopies(t, rc.System) // a pair key that is still unread may show a newer link
+		}
+		return err
 	}
 	// started is the start of this run of the agent, on the system's clock and with a margin for that clock's error. A record
 	// that was created later cannot have lost its link in a restore.
@@ -177,6 +182,10 @@ func loadLostCopy(t *txn.Txn, rc *plan.Context, facts *plan.LocalFacts) (err err
 		}
 	}
 	if named, err = adoptedID(t, rc, named); err != nil {
+		return err
+	}
+	if replaced, err := isClaimed(t, rc.System, named, rc.Rec.Key); err != nil || replaced {
+		facts.Adoption, facts.Undecided = shadow.Former{Record: named, State: shadow.FormerUnlinked}, false
 		return err
 	}
 	indexed, _, err := shadow.NaturalIDOfUnlinked(t.Tx, rc.System, rc.Rec.Key)
@@ -254,8 +263,8 @@ func LoadAdoptable(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *pla
 	}
 	if indexing, err := isIndexingCopies(t, rc.System); err != nil {
 		return err
-	} else if indexing && len(t.Config.Ended) > 0 {
-		// The create must wait for the index, because no search finds a copy that has the correlation key of an ended sync.
+	} else if indexing && (len(t.Config.Ended) > 0 || life.Op.Author != t.Author()) {
+		// The create must wait for the index, because no search finds a pair key, or the correlation key of an ended sync.
 		facts.Former, facts.Scanned = shadow.FormerLost, false
 		return nil
 	}

@@ -6,6 +6,7 @@
 //   - matches unlinked records by natural key ([MatchByKey]), and passes a link on to a local record that was moved or
 //     recreated ([InheritLink]);
 //   - finds the link that a record had in an earlier sync, or before a restore ([LoadAdoption]);
+//   - marks the tickets that a person has linked, and links them again after a restore ([NotePair], [RestorePair]);
 //   - keeps a record's followers, which are further local tickets that only receive its status and comments ([Follow]);
 //   - relinks local records when an operator merges two shared records ([SyncMergeState]);
 //   - tells the other sites when a system no longer returns a record ([ReportAbsent]);

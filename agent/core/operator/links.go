@@ -178,7 +178,7 @@ func keepOwnTexts(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) error {
 		// The shadow gets the local value, so that it is no edit. A text also gets the pact's current version, so that it needs no
 		// write. Any other field gets no version, and is therefore overwritten. Unshared notes why the local value was never sent.
 		kept := shadow.Field{Observed: shadow.ValuesOf(observed), Unshared: shadow.UnsharedDefault}
-		if field.Type == pact.TypeText || field.Type == pact.TypeRichText {
+		if plan.IsText(p, f) {
 			kept.Unshared = shadow.UnsharedInitial
 			if kept.Version, err = t.ShadowVersionOf(&r); err != nil {
 				return err
@@ -194,6 +194,9 @@ func keepOwnTexts(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) error {
 func applyUnlink(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) (r effect.CommandResult, err error) {
 	if sh == nil || e.Key != "" && sh.Key != e.Key {
 		return effect.Refuse(effect.RefusedNotLinked, "the two records are not linked"), nil
+	}
+	if err := links.NoteUnlink(t, e.System, sh); err != nil {
+		return r, err
 	}
 	// If the record came from this system, no further copy of it is created. Existing copies stay.
 	if err := record.MarkUnshared(t, e.System, e.Record); err != nil {

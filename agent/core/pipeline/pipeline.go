@@ -16,6 +16,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -23,6 +24,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -174,6 +176,14 @@ func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read plan.R
 // If it is the ID that the record is linked to, ingest saves the lookup by local key. link is as for syncRecord.
 func ingest(r *run, link stages.NewLink) (err error) {
 	t, rc, id := r.t, r.Context, r.ID
+	// The record's pair key may show that a restore has lost a change of its link.
+	handLink, ready, err := links.RestorePair(t, rc.System, rc.Rec)
+	if err != nil {
+		return err
+	}
+	if !ready {
+		return waits.EnqueueSoon(t, rc.System, model.KeyItem(rc.Rec.Key))
+	}
 	if rc.Shadow = nil; !id.IsZero() {
 		if rc.Shadow, err = t.LoadShadow(rc.System, id); err != nil {
 			return err
@@ -193,9 +203,14 @@ func ingest(r *run, link stages.NewLink) (err error) {
 	// The facts about the system are still valid, and are carried over to the new run.
 	system := r.SystemFacts
 	r = runIn(t, rc, id)
-	r.SystemFacts = system
+	r.SystemFacts, r.HandLink = system, handLink
 	if syncRecord(r, link); r.err != nil {
 		return r.err
+	}
+	if r.isLinked() {
+		if err := links.NotePair(t, rc.System, rc.Rec, r.Shadow); err != nil {
+			return err
+		}
 	}
 	// If subtasks follow their parent into and out of scope, this read may have to queue the record's subtasks.
 	return refs.FollowParents(t, rc.System, rc.Rec)

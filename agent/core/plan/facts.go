@@ -39,9 +39,19 @@ type Facts struct {
 	Suspended *Intent
 	// Conflicts has the registers of the linked record's open conflicts, whichever site has lost them.
 	Conflicts []crdt.Register
+	// HandLink is loaded only for a record that was read.
+	HandLink HandLink
 
 	edited []crdt.RecordID // the Records that this stage has changed
 	err    error           // the first error; see [Planner.Plan]
+}
+
+// HandLink describes the link that a person has made for a local record. It is zero if there is no such link, or if it has ended.
+type HandLink struct {
+	// Millis is the time of the link, on the agent's clock. The link overrides every earlier unlink.
+	Millis int64
+	// KeepsTexts is true if the two records have kept their own texts, as after a /link.
+	KeepsTexts bool
 }
 
 // SystemFacts describes the record's system and its pact.

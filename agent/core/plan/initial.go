@@ -42,6 +42,11 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 		setFirstValue(p, f, observed, shadow.UnsharedDefault)
 		return
 	}
+	if p.FormerLink.State == shadow.FormerLost && p.HandLink.KeepsTexts && facts.Pact == PactSet && IsText(p.Pact, f) && !facts.NumberOrURL {
+		// The texts of the two records have differed since they were linked, so neither replaces the other after a restore.
+		setUnshared(p, f, observed, p.VersionOf(&want.Register), shadow.UnsharedInitial)
+		return
+	}
 	switch facts.Decide() {
 	case InitialUseLocal:
 		// Unlike replaceShared, this does not keep the pact's value for a restore, because that value is not really lost.
@@ -60,6 +65,12 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 	}
 	setFirstValue(p, f, observed, initialReason(p, f)) // Update writes the pact's value, if any
 	closeHoldIfReverted(p, f)
+}
+
+// IsText reports whether a field of the pact p is a text or a rich text.
+func IsText(p *pact.Pact, f crdt.Field) bool {
+	field, known := p.Field(f)
+	return known && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
 }
 
 // wasSentBefore reports whether f is an enum whose edit at the time when was already sent by an earlier sync that had linked the

@@ -27,7 +27,7 @@ import (
 // still syncing and nobody has asked to share it by itself.
 func isAdopting(p *IdentifyInput) bool {
 	f := &p.Local.Adoption
-	keepsFollowing := f.State == shadow.FormerSynced && !p.Local.Selected
+	keepsFollowing := (f.State == shadow.FormerSynced || f.State == shadow.FormerLost) && !p.Local.Selected
 	return f.State != shadow.FormerNone && len(p.Pact.Key) == 0 && (f.Follows == "" || keepsFollowing)
 }
 
@@ -95,8 +95,9 @@ func StaysUnlinked(p *IdentifyInput) bool {
 
 // notesShowUnlink reports whether the record's notes show that it was unlinked after sinceMillis, and was not linked again by a
 // later command. The evidence is an /unlink command by staff, or the note that the agent writes when an operator unlinks a
-// record.
+// record. An unlink does not count if a person has linked the record since.
 func notesShowUnlink(p *plan.Planner, sinceMillis int64) (unlinked bool) {
+	sinceMillis = max(sinceMillis, p.HandLink.Millis)
 	for _, note := range plan.Notes(p.Rec) {
 		c, ok := notemark.ParseCommand(&note)
 		isNew := model.Millis(note.At.Add(-p.ClockAhead)) > sinceMillis

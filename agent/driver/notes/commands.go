@@ -2,9 +2,11 @@ package notes
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/stages"
@@ -28,17 +30,31 @@ func (w *Writer) scanCommands(tx store.Tx) error {
 	})
 }
 
-// planCommand returns the task for the oldest pending command of a ticket.
+// planCommand returns the task for the oldest pending command of a ticket, or for a pair key that the ticket lacks.
 func (p *planner) planCommand(tx store.Tx, it item) (oldest *task, err error) {
 	err = pipeline.EachPendingTask(tx, p.config.System, it.key, func(_ connectors.Key, comment string, row *agentv1.NoteTask) {
 		if oldest == nil || row.Digest < oldest.row.Digest {
 			oldest = &task{key: it.key, command: comment, row: row}
 		}
 	})
-	if oldest != nil {
+	if oldest == nil {
+		return nil, err
+	}
+	if pairKey, ok := links.PairKeyOf(oldest.row); ok {
+		oldest.call = func(ctx context.Context) error { return p.setPairKey(ctx, it.key, pairKey) }
+	} else {
 		oldest.compose = func(*connectors.Record) (*note, error) { return answerNote(oldest), nil }
 	}
 	return oldest, err
+}
+
+// setPairKey stores a pair key in a ticket, if the system can store it and the sync may write to the system.
+func (p *planner) setPairKey(ctx context.Context, key connectors.Key, pairKey string) error {
+	writer, ok := p.config.Object.(connectors.PairKeyWriter)
+	if !ok || p.binding.SendsOnly() {
+		return errors.ErrUnsupported
+	}
+	return writer.SetPairKey(ctx, key, pairKey)
 }
 
 // answerNote returns nil if the command has not run.

@@ -1,6 +1,6 @@
 // Package notes informs the users of a ticket, who never open Entente. It shows the numbers and links of
 // the ticket's counterparts, and adds a note when its sync ends, when a change has gone nowhere, or when the
-// binding asks for one under on_change. It also answers the commands that staff write in notes. This package
+// binding asks for one under on_change. It also answers the commands that staff write in notes, and writes pair keys. This package
 // decides when a note is due, and package wording has its text. docs/manual/18-ticket-users.md describes the behavior.
 //
 // The agent runs one Writer per system, and passes it the core's notices and feed batches. The

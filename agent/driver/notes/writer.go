@@ -33,7 +33,7 @@ const (
 	maxOutageWait = 20 * time.Second
 )
 
-// Object is a system that can be read and written. It may also be a connectors.Linker.
+// Object is a system that can be read and written. It may also be a connectors.Linker or a connectors.PairKeyWriter.
 type Object interface {
 	connectors.Object
 	connectors.Source
@@ -111,7 +111,7 @@ func New(c Config) *Writer {
 		backoff: retry.Backoff{Min: c.Delay, Max: maxOutageWait},
 		links:   map[item]*queued{}, edits: map[item]*queued{}, limiter: limiter{},
 		rescanLinks: settings.Links || len(c.OnChange) > 0, rescanEdits: settings.Edits, rescanSummaries: settings.Edits,
-		rescanCommands: settings.Commands || settings.Links,
+		rescanCommands: true,
 	}
 }
 

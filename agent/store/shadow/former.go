@@ -145,7 +145,7 @@ const (
 	FormerSynced                      // the record was syncing
 	FormerPaused                      // it was deleted, or is a follower that had stopped
 	FormerUnlinked                    // an operator had unlinked it
-	FormerLost                        // a restore has lost the link, and a correlation key shows it
+	FormerLost                        // a restore has lost the link, and a correlation key or a pair key shows it
 	FormerExcluded                    // it was restricted, or a condition had excluded it
 )
 
