@@ -295,9 +295,7 @@ func TestRestoreRepeatsNewerUnlinks(t *testing.T) {
 	newer := e.escalate("Freeze")
 	e.settle()
 	for _, p := range []pair{byOperator, newer} {
-		unlink := []string{"record", "unlink", string(p.ticket), "--system", "desk"}
-		preview, _ := e.in.Try(unlink...)
-		e.in.Entente(append(unlink, regexp.MustCompile(`(--confirm) (\w+)`).FindStringSubmatch(preview)[1:]...)...)
+		e.confirm("record", "unlink", string(p.ticket), "--system", "desk")
 	}
 	must(t, e.desk.System.Comment(t.Context(), byStaff.ticket, "/unlink", true))
 	e.awaitNotes(2, wording.UnlinkedByOperator)
