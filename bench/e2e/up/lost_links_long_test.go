@@ -70,6 +70,7 @@ func TestRestoreAddsNoCommentAndFindsHandLinks(t *testing.T) {
 			must(t, e.team.System.Attach(t.Context(), crash.issue, simkit.File{Name: "fix.txt", Content: []byte("fix"), Shown: true}))
 			e.texts = append(e.texts, fmt.Sprint([]byte("fix")))
 			must(t, e.team.System.Edit(t.Context(), crash.issue, map[string]string{"status": "In Progress"}))
+			e.settle()
 			e.confirm("record", "unlink", e.numberOf(hang.issue), "--system", "team")
 			if template == "escalate" { // a mirror has no unshared issue, so it links the same issue again
 				var err error
