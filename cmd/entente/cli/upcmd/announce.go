@@ -34,8 +34,7 @@ func (u *up) announce(ctx context.Context) error {
 	isPaused := u.isPausedByRestore(ctx, api)
 	if isPaused {
 		fmt.Fprint(u.out, "The backup is restored. Each system stays paused until you resume it.\n"+
-			"First repeat the links and unlinks that you have made by hand since the backup.\n"+
-			"Then choose Resume in the console, and verify each sync. Without a browser, run entente sync resume --all and entente verify.\n\n")
+			"Choose Resume in the console, and verify each sync. Without a browser, run entente sync resume --all and entente verify.\n\n")
 		for _, file := range u.missingDatabases() {
 			fmt.Fprintf(u.out, "%s is missing. The backup has no databases or CSV files; put back your own copy.\n\n", file)
 		}
