@@ -74,6 +74,20 @@ type forgetfulPairKeys struct{ *proxy }
 
 func (forgetfulPairKeys) SetPairKey(context.Context, connectors.Key, string) error { return nil }
 
+func pairKeyMutants() []mutant {
+	return []mutant{
+		{"pair-key", "stores nothing", onConnection(func(c *proxyConn) {
+			c.object = func(cfg connectors.ObjectConfig) (connectors.Object, error) {
+				o, err := c.Connection.Object(cfg)
+				if err != nil {
+					return nil, err
+				}
+				return forgetfulPairKeys{newProxy(o.(inner))}, nil
+			}
+		})},
+	}
+}
+
 func linkMutants() []mutant {
 	writes := func(w write) mutation {
 		return onSetLink(func(c linkCall) error {
@@ -85,15 +99,6 @@ func linkMutants() []mutant {
 		{"link-no-side-effects", "writes a field", writes(write{Kind: connectors.WriteUpdate, Fields: map[string]value.Value{"description": value.Text("link")}})},
 		{"link-no-side-effects", "adds a comment", writes(write{Kind: connectors.WriteAddEntry, Collection: connectors.Comments, Entry: connectors.EntryInput{Body: "link"}})},
 		{"link-no-side-effects", "unsupported without a class", onSetLink(func(linkCall) error { return errors.ErrUnsupported })},
-		{"pair-key", "stores nothing", onConnection(func(c *proxyConn) {
-			c.object = func(cfg connectors.ObjectConfig) (connectors.Object, error) {
-				o, err := c.Connection.Object(cfg)
-				if err != nil {
-					return nil, err
-				}
-				return forgetfulPairKeys{newProxy(o.(inner))}, nil
-			}
-		})},
 		{"link-replaced", "identifies a link by its URL", onLink(func(l *connectors.Link) { l.ID = l.URL })},
 		{"link-replaced", "overwrites another link", onLink(func(l *connectors.Link) { l.ID = "" })},
 		{"link-hostile-text", "escapes plain text", onLink(func(l *connectors.Link) { l.Number = html.EscapeString(l.Number) })},

@@ -78,7 +78,7 @@ func TestEveryCaseHasAMutant(t *testing.T) {
 func memoryMutants() []mutant {
 	return slices.Concat(connectionMutants(), changesMutants(), scanMutants(), readMutants(), writeMutants(), findMutants(),
 		textMutants(), valueMutants(), entryMutants(), attachmentMutants(), undeclaredMutants(), moveMutants(), quietMutants(), linkMutants(),
-		commentFileMutants())
+		commentFileMutants(), pairKeyMutants())
 }
 
 func connectionMutants() []mutant {
