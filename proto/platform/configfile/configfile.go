@@ -2,7 +2,7 @@
 // environment, paths and addresses, secret and TLS files, the console's section, and the list of
 // effective settings. Errors in a file wrap ErrInvalid and include the line and column.
 //
-// Within proto, it may import yamlfile.
+// Within proto, it may import migrate and yamlfile.
 package configfile
 
 import (
@@ -15,6 +15,8 @@ import (
 	"reflect"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/platform/migrate"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -107,15 +109,24 @@ func (f *File) Err() error {
 	return Invalid(findings)
 }
 
-// OtherFormat returns the error for a file whose data directory has a newer or an older format. It wraps
-// ErrInvalid, because a service manager must not start the process again.
+// OtherFormat returns the error for a file whose data directory this version can neither open nor upgrade, if cause says so.
+// That error wraps ErrInvalid, because a service manager must not start the process again. Any other cause is returned as it is.
 func OtherFormat(doc *yamlfile.Document, cause error) error {
-	code, advice := "data.newer", "run the newer version, or see docs/compatibility.md#go-back-to-an-older-version"
-	if errors.Is(cause, crdt.ErrOlder) {
-		code, advice = "data.older", "with the older version, export each sync (entente sync export) and its links (entente record link --export), "+
-			"then import both in a new directory; see docs/compatibility.md#move-to-a-newer-format"
+	code, advice := "data.older", "move your syncs to a new directory; see docs/compatibility.md#move-to-a-newer-format"
+	switch {
+	case errors.Is(cause, crdt.ErrOlder), errors.Is(cause, pact.ErrRemovedSetting):
+	case errors.Is(cause, crdt.ErrNewer):
+		code, advice = "data.newer", "run the newer version, or see docs/operate/upgrade.md#roll-back"
+	default:
+		return cause
 	}
 	return Invalid([]yamlfile.Finding{doc.Finding(code, "/dir", "nothing was changed; "+advice, "%v", cause)})
+}
+
+// DataDir is a data directory that may need an upgrade, with the file whose key "dir" names it.
+type DataDir struct {
+	migrate.Directory
+	Doc *yamlfile.Document
 }
 
 // Invalid returns an error that wraps ErrInvalid and lists the findings, of which there must be some.
