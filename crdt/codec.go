@@ -12,8 +12,8 @@ const OpFormat = 1
 var (
 	ErrMalformed = errors.New("malformed bytes")
 	ErrNewer     = errors.New("format is newer than this version of Entente supports")
-	// ErrOlder is the error for a data directory or a backup in an older format. There are no migrations yet.
-	ErrOlder = errors.New("the data was written by an older version of Entente")
+	// ErrOlder is the error for a data directory or a backup whose format is too old to be upgraded.
+	ErrOlder = errors.New("the data was written by a version of Entente before 0.2, or by an unreleased one")
 )
 
 // AppendCanonical appends the canonical encoding of o to b, as specified in docs/develop/formats.md. An op

@@ -1,6 +1,7 @@
 package pacts
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -18,8 +19,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
+// DirName is the subdirectory of a data directory that has the files of the pacts.
+const DirName = "pacts"
+
 const (
-	dirName       = "pacts"
 	fileSuffix    = ".json"
 	damagedSuffix = ".damaged"
 	fileFormat    = 2
@@ -60,7 +63,7 @@ type record struct {
 }
 
 func filePath(dataDir string, name crdt.Pact) string {
-	return filepath.Join(dataDir, dirName, string(name)+fileSuffix)
+	return filepath.Join(dataDir, DirName, string(name)+fileSuffix)
 }
 
 func checksum(b []byte) string {
@@ -85,34 +88,31 @@ func (r *replica) encode() ([]byte, error) {
 }
 
 func (f *file) checkFormat() error {
-	switch {
-	case f.Format > fileFormat:
+	if f.Format > fileFormat {
 		return fmt.Errorf("%w: format %d, but this version supports %d", crdt.ErrNewer, f.Format, fileFormat)
-	case f.Format > 0 && f.Format < fileFormat:
-		return fmt.Errorf("%w: format %d, but this version supports %d", crdt.ErrOlder, f.Format, fileFormat)
 	}
 	return nil
 }
 
-// CheckFormat returns an error that wraps crdt.ErrNewer or crdt.ErrOlder if the file of a pact in a data directory has
-// another format. It changes nothing. Open reports all other problems.
+// CheckFormat returns an error that wraps crdt.ErrNewer if the file of a pact in a data directory has
+// a newer format, and pact.ErrRemovedSetting if a pact has one. It changes nothing. Open reports all other problems.
 func CheckFormat(dataDir string, atRest *credentials.FileKey) error {
-	entries, _ := os.ReadDir(filepath.Join(dataDir, dirName))
+	entries, _ := os.ReadDir(filepath.Join(dataDir, DirName))
 	for _, e := range entries {
-		path := filepath.Join(dataDir, dirName, e.Name())
+		path := filepath.Join(dataDir, DirName, e.Name())
 		content, err := atRest.ReadFile(path)
 		var f file
 		if err != nil || !strings.HasSuffix(path, fileSuffix) || json.Unmarshal(content, &f) != nil {
 			continue
 		}
-		if err := f.checkFormat(); err != nil {
+		if err := cmp.Or(f.checkFormat(), f.checkSettingsV02()); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
 	return nil
 }
 
-// decode fills an empty replica from its file. The error wraps crdt.ErrNewer or crdt.ErrOlder for another format.
+// decode fills an empty replica from its file. The error wraps crdt.ErrNewer for a newer format.
 func (r *replica) decode(content []byte, atRest *credentials.FileKey) error {
 	content, err := atRest.Decrypt(content)
 	if err != nil {
@@ -126,7 +126,7 @@ func (r *replica) decode(content []byte, atRest *credentials.FileKey) error {
 		return err
 	}
 	var body fileBody
-	if f.Format != fileFormat || f.SHA256 != checksum(f.Pact) || json.Unmarshal(f.Pact, &body) != nil {
+	if f.Format < fileFormatV02 || f.SHA256 != checksum(f.Pact) || json.Unmarshal(f.Pact, &body) != nil {
 		return errors.New("its checksum does not match")
 	}
 	chain, err := ledger.Load(r.name, body.Entries)
@@ -139,7 +139,7 @@ func (r *replica) decode(content []byte, atRest *credentials.FileKey) error {
 
 // readReplicas reads all files in a data directory.
 func readReplicas(dataDir string, atRest *credentials.FileKey, id *ledger.Identity, nowMillis int64) (map[crdt.Pact]*replica, error) {
-	entries, err := os.ReadDir(filepath.Join(dataDir, dirName))
+	entries, err := os.ReadDir(filepath.Join(dataDir, DirName))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the pacts: %w", err)
 	}
@@ -157,7 +157,7 @@ func readReplicas(dataDir string, atRest *credentials.FileKey, id *ledger.Identi
 		}
 		r := newReplica(name, id)
 		r.now = nowMillis
-		if err := r.decode(content, atRest); errors.Is(err, crdt.ErrNewer) || errors.Is(err, crdt.ErrOlder) {
+		if err := r.decode(content, atRest); errors.Is(err, crdt.ErrNewer) {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		} else if err != nil {
 			r.damage = fmt.Errorf("%s is damaged: %w; start the agent, which fetches the pact from the hub again", path, err)
@@ -173,7 +173,7 @@ func readReplicas(dataDir string, atRest *credentials.FileKey, id *ledger.Identi
 // it keeps a copy.
 func writeFile(dataDir string, atRest *credentials.FileKey, name crdt.Pact, content []byte, damaged bool) error {
 	path := filePath(dataDir, name)
-	if err := atomicfile.MakeDirs(dataDir, dirName); err != nil {
+	if err := atomicfile.MakeDirs(dataDir, DirName); err != nil {
 		return err
 	}
 	if damaged {

@@ -324,11 +324,9 @@ func TestDamagedFileIsFetchedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for format, want := range map[int]error{fileFormat + 1: crdt.ErrNewer, fileFormat - 1: crdt.ErrOlder} {
-		write(bytes.Replace(good, fmt.Appendf(nil, `"format":%d`, fileFormat), fmt.Appendf(nil, `"format":%d`, format), 1))
-		if _, err := Open(Config{Dir: acme.dir, Identity: acme.id}); !errors.Is(err, want) {
-			t.Errorf("Open with format %d = %v, want %v", format, err, want)
-		}
+	write(bytes.Replace(good, fmt.Appendf(nil, `"format":%d`, fileFormat), fmt.Appendf(nil, `"format":%d`, fileFormat+1), 1))
+	if _, err := Open(Config{Dir: acme.dir, Identity: acme.id}); !errors.Is(err, crdt.ErrNewer) {
+		t.Errorf("Open with a newer format = %v, want %v", err, crdt.ErrNewer)
 	}
 	for _, damaged := range [][]byte{nil, good[:len(good)/2], bytes.Replace(good, []byte(`"entries"`), []byte(`"entriez"`), 1)} {
 		write(damaged)

@@ -135,14 +135,28 @@ func Decode(b []byte) (*Pact, error) {
 		return nil, fmt.Errorf("%w: %d bytes, limit %d", ErrMalformed, len(b), DocumentBytesMax)
 	}
 	d := decoder{rest: b[1:]}
+	p := d.pact()
+	if d.failed || len(d.rest) != 0 {
+		return nil, fmt.Errorf("%w: %d bytes", ErrMalformed, len(b))
+	}
+	if err := p.Validate(); err != nil {
+		return nil, err
+	}
+	if string(p.Encode()) != string(b) {
+		return nil, fmt.Errorf("%w: not canonical", ErrMalformed)
+	}
+	return p, nil
+}
+
+func (d *decoder) pact() *Pact {
 	p := &Pact{
 		Name:        crdt.Pact(d.string()),
 		Version:     uint32(d.uvarint(math.MaxUint32)),
-		Members:     readStrings[crdt.Site](&d),
-		Former:      readStrings[crdt.Site](&d),
+		Members:     readStrings[crdt.Site](d),
+		Former:      readStrings[crdt.Site](d),
 		Unencrypted: d.uvarint(1) == 1,
-		Deletes:     readStrings[crdt.Site](&d),
-		Merges:      readStrings[crdt.Site](&d),
+		Deletes:     readStrings[crdt.Site](d),
+		Merges:      readStrings[crdt.Site](d),
 		Limits:      d.limits(),
 	}
 	for i := range d.uvarint(RecordTypesMax) {
@@ -154,16 +168,7 @@ func Decode(b []byte) (*Pact, error) {
 			p.Related = append(p.Related, t)
 		}
 	}
-	if d.failed || len(d.rest) != 0 {
-		return nil, fmt.Errorf("%w: %d bytes", ErrMalformed, len(b))
-	}
-	if err := p.Validate(); err != nil {
-		return nil, err
-	}
-	if string(p.Encode()) != string(b) {
-		return nil, fmt.Errorf("%w: not canonical", ErrMalformed)
-	}
-	return p, nil
+	return p
 }
 
 func (d *decoder) limits() Limits {
@@ -224,7 +229,7 @@ func (d *decoder) field() Field {
 		Type:        FieldType(d.string()),
 		To:          crdt.Type(d.string()),
 		Values:      readStrings[string](d),
-		Writers:     readStrings[crdt.Site](d),
+		Writers:     d.writers(),
 		MaxLength:   int(d.uvarint(math.MaxInt32)),
 		Required:    d.uvarint(1) == 1,
 		NonNegative: readFlags()&flagNonNegative != 0,
@@ -241,6 +246,14 @@ func (d *decoder) field() Field {
 		f.Zone = d.string()
 	}
 	return f
+}
+
+func (d *decoder) writers() []crdt.Site {
+	sites := readStrings[crdt.Site](d)
+	if d.afterWriters != nil {
+		d.afterWriters()
+	}
+	return sites
 }
 
 func sorted[S ~string](names []S) []S {
@@ -271,6 +284,8 @@ type decoder struct {
 	rest        []byte
 	failed      bool
 	definitions []Field // see RecordType.appendDescribed
+	// afterWriters is nil except in convertV02.
+	afterWriters func()
 }
 
 func (d *decoder) uvarint(limit uint64) uint64 {

@@ -103,7 +103,8 @@ type Invitation struct {
 	ExpiresMillis int64
 	Template      string // as in Draft
 
-	document []byte
+	document []byte // as in Version
+	isV02    bool   // as in Version
 }
 
 // Invite returns an invitation to join d as an agent of site, which must be a member of d.Pact. For
@@ -136,10 +137,10 @@ func (l *Ledger) InvitationFor(code Code) (*Invitation, error) {
 }
 
 func (l *Ledger) applyInvitation(s Statement, m *pactv1.Invitation) (*Ledger, error) {
-	inv := &Invitation{Statement: s, Site: crdt.Site(m.Site), ExpiresMillis: m.ExpiresMs, Template: m.Template, document: m.Document}
+	inv := &Invitation{Statement: s, Site: crdt.Site(m.Site), ExpiresMillis: m.ExpiresMs, Template: m.Template}
 	var err error
-	if inv.Pact, err = pact.Decode(m.Document); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
+	if inv.Pact, inv.document, inv.isV02, err = decodeDocument(m.Document); err != nil {
+		return nil, err
 	}
 	if inv.Agents, err = decodeAgents(m.Agents); err != nil {
 		return nil, err

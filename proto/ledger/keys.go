@@ -190,9 +190,11 @@ func (l *Ledger) Unwrap(id *Identity, k *Key) (secret [32]byte, ok bool) {
 		if g.wraps[fingerprint] == nil {
 			continue
 		}
-		b, err := hpke.Open(private, hpke.HKDFSHA256(), hpke.AES256GCM(), l.wrapInfo(k.commitment, k.IsIDKey), g.wraps[fingerprint])
-		if err == nil && len(b) == len(secret) && hashOf("key commitment", b) == k.commitment {
-			return [32]byte(b), true
+		for _, info := range [][]byte{l.wrapInfo(k.commitment, k.IsIDKey), wrapInfoV02(l.Name, k.commitment, k.IsIDKey)} {
+			b, err := hpke.Open(private, hpke.HKDFSHA256(), hpke.AES256GCM(), info, g.wraps[fingerprint])
+			if err == nil && len(b) == len(secret) && hashOf("key commitment", b) == k.commitment {
+				return [32]byte(b), true
+			}
 		}
 	}
 	return secret, false

@@ -385,7 +385,7 @@ func unmarshal(b []byte, m proto.Message) error {
 	if err := proto.Unmarshal(b, m); err != nil {
 		return fmt.Errorf("%w: not an encoded %s", ErrMalformed, m.ProtoReflect().Descriptor().Name())
 	}
-	if hasUnknownFields(m.ProtoReflect()) {
+	if convertKeyV02(m); hasUnknownFields(m.ProtoReflect()) {
 		return fmt.Errorf("%w: %w", ErrMalformed, crdt.ErrNewer)
 	}
 	return nil

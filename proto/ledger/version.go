@@ -17,7 +17,7 @@ type Version struct {
 	Hash     Hash
 	Previous Hash // zero in the first version
 	Pact     *pact.Pact
-	Document []byte      // the encoding of Pact
+	Document []byte      // the present encoding of Pact, which may differ from the signed one
 	Agents   []PublicKey // sorted by name
 
 	Proposer       crdt.Site
@@ -34,6 +34,7 @@ type Version struct {
 	replyMAC []byte
 	idKey    *Key        // only in the first version
 	owners   []PublicKey // see CheckAgents
+	isV02    bool        // version 0.2 has encoded the signed document
 }
 
 // Rejection is the rejection or withdrawal of a proposal.
@@ -212,7 +213,7 @@ func (l *Ledger) decodeVersion(body []byte) (*Version, error) {
 		return nil, err
 	}
 	v := &Version{
-		Hash: hashOf("version", body), Document: m.Document, Proposer: crdt.Site(m.Proposer), ProposedMillis: m.ProposedMs, Comment: m.Comment, body: body,
+		Hash: hashOf("version", body), Proposer: crdt.Site(m.Proposer), ProposedMillis: m.ProposedMs, Comment: m.Comment, body: body,
 	}
 	if len(body) > maxBodyBytes || len(m.Comment) > MaxTextBytes {
 		return nil, fmt.Errorf("%w: a version has at most %d bytes, and its comment at most %d", ErrMalformed, maxBodyBytes, MaxTextBytes)
@@ -221,8 +222,8 @@ func (l *Ledger) decodeVersion(body []byte) (*Version, error) {
 		return nil, fmt.Errorf("%w: version header", ErrMalformed)
 	}
 	var err error
-	if v.Pact, err = pact.Decode(m.Document); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
+	if v.Pact, v.Document, v.isV02, err = decodeDocument(m.Document); err != nil {
+		return nil, err
 	}
 	if v.Agents, err = decodeAgents(m.Agents); err != nil {
 		return nil, err
