@@ -59,6 +59,9 @@ func (l *list) addDisconnected(p *adminv1.Problem, label string, up *uplink.Stat
 		p.Code, p.Remedy, grace = string(wire.ReasonAgentRevoked), "Nothing syncs. Ask the hub's operator for a new token.", 0
 	case strings.Contains(up.Problem, admin.CodeCertificateExpired): // gRPC keeps only the text of a dialer's error
 		p.Code, p.Remedy = admin.CodeCertificateExpired, "Entente renews its certificate as soon as the hub allows. If this lasts, ask the hub's operator."
+	case up.Refusal == wire.ReasonVersionNewer:
+		p.Code, p.Message, grace = admin.CodeHubOutdated, label+" runs a version of Entente that is too old for this one", 0
+		p.Remedy = "Changes wait on both sides, and nothing is lost. Ask the company that runs the hub to upgrade it."
 	case up.Refusal != "" && l.Now.Sub(up.RefusedAt) < refusalMemory:
 		p.Code, p.Remedy = string(up.Refusal), "Changes wait on both sides, and nothing is lost. Ask the hub's operator to check the hub."
 		if !strings.Contains(up.Problem, p.Code) {

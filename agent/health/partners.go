@@ -29,6 +29,9 @@ func (l *list) addPartners(pact *adminv1.PactStatus) {
 		p := &adminv1.Problem{Severity: problem.Warning, Instance: partner.Site, Command: show}
 		grace := partnerGrace
 		switch {
+		case partner.NeededVersion != "":
+			p.Code, p.Message, grace = admin.CodePartnerOutdated, partner.Site+" must upgrade Entente to version "+partner.NeededVersion+" or later", 0
+			p.Remedy = "Its changes and yours wait until then, and nothing is lost. Tell its administrator."
 		case lists.ContainsBy(pact.PartnerPauses, (*adminv1.Pause).GetSite, partner.Site):
 			continue
 		case !partner.Connected:

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/platform/migrate"
 )
 
 const (
@@ -54,7 +55,7 @@ func (s *Supervisor) purgeIfDue(ctx context.Context) {
 	_ = s.start(ctx) // its error is also the result of s.stopAgent
 }
 
-// rewriteFiles deletes the spooled files of records and any damaged stores, and rewrites the store, so that
+// rewriteFiles deletes the spooled files of records, any damaged stores and the data from before an upgrade, and rewrites the store, so that
 // no file keeps the bytes of a deleted row. The agent must have stopped.
 func (s *Supervisor) rewriteFiles(erased []crdt.Key) error {
 	for _, key := range erased {
@@ -66,6 +67,9 @@ func (s *Supervisor) rewriteFiles(erased []crdt.Key) error {
 		return err
 	}
 	if err := store.RemoveDamaged(datadir.Store(s.setup.Config.Dir)); err != nil {
+		return err
+	}
+	if err := migrate.RemoveSaved(s.setup.Config.Dir); err != nil {
 		return err
 	}
 	return s.db.Rewrite()

@@ -14,7 +14,7 @@ func (s *StatusService) partners(pact crdt.Pact) (all []*adminv1.PartnerStatus) 
 	for _, p := range s.Hubs.Of(pact).Presence.Partners(pact) {
 		all = append(all, &adminv1.PartnerStatus{
 			Site: string(p.Site), Connected: p.Connected, Syncing: p.Syncing,
-			LastSeen: optionalTime(p.LastSeen), LastSyncing: optionalTime(p.LastSyncing),
+			LastSeen: optionalTime(p.LastSeen), LastSyncing: optionalTime(p.LastSyncing), NeededVersion: p.Needs.Release(),
 		})
 	}
 	return all

@@ -84,7 +84,7 @@ func describeSends(b *binding.Binding, match string, p *pact.Pact, site crdt.Sit
 	if len(items) == 1 {
 		items = []string{"no records"}
 	}
-	if b.SharesNumber() && b.HidesRequester() {
+	if b.SharesNumber() && binding.HidesRequester(b) {
 		items = append(items, "each record's number and URL (share_number)")
 	} else if b.SharesNumber() {
 		items = append(items, "each record's number and URL, and with a ticket's comments the name of its requester (share_number)")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -35,6 +36,24 @@ type Presence struct {
 	term         time.Time
 	pacts        map[crdt.Pact]*pactActivity
 	certificates map[identity.Agent]certificate
+	// outdated has the level that each member needs whose handshake this node has refused. It outlasts a term, because any node
+	// answers handshakes.
+	outdated map[member]ledger.Level
+}
+
+type member struct {
+	pact crdt.Pact
+	site crdt.Site
+}
+
+// RecordOutdated notes that an agent of a member is too old for a pact. That holds until the member reports the pact.
+func (t *Presence) RecordOutdated(pact crdt.Pact, site crdt.Site, needed ledger.Level) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.outdated == nil {
+		t.outdated = map[member]ledger.Level{}
+	}
+	t.outdated[member{pact, site}] = needed
 }
 
 type pactActivity struct {
@@ -67,6 +86,7 @@ func (t *Presence) Record(r PresenceReport, term, now time.Time) (partners []*wi
 			t.pacts[p.Name] = a
 		}
 		a.seen[r.Agent.Site] = now
+		delete(t.outdated, member{p.Name, r.Agent.Site})
 		if p.Syncing {
 			a.syncing[r.Agent.Site] = now
 		}
@@ -74,6 +94,7 @@ func (t *Presence) Record(r PresenceReport, term, now time.Time) (partners []*wi
 			if site != r.Agent.Site {
 				partners = append(partners, &wire.Presence{
 					Pact: string(p.Name), Site: string(site), ObservedMs: age(a.first), SeenMs: age(a.seen[site]), SyncingMs: age(a.syncing[site]),
+					NeededLevel: uint32(t.outdated[member{p.Name, site}]),
 				})
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -88,15 +89,19 @@ func (s *Server) Handshake(ctx context.Context, h wire.HandshakeRequest) (wire.H
 		Pacts: make([]wire.PactState, len(h.Pacts)),
 	}
 	for i, name := range h.Pacts {
-		response.Pacts[i] = s.pactState(agent, name)
+		response.Pacts[i] = s.pactState(agent, &h, name)
 	}
 	return response, nil
 }
 
-func (s *Server) pactState(agent identity.Agent, name crdt.Pact) wire.PactState {
+func (s *Server) pactState(agent identity.Agent, h *wire.HandshakeRequest, name crdt.Pact) wire.PactState {
 	info, refused := memberPact(s.cfg.State, agent, name)
 	if refused != nil {
 		return wire.PactState{Pact: name, Refused: refused.Reason}
+	}
+	if needed := info.Ledger.Needs(); h.Protocol < wire.Protocol || max(h.Level, ledger.Level03) < needed {
+		s.cfg.Presence.RecordOutdated(name, agent.Site, needed)
+		return wire.PactState{Pact: name, Refused: wire.ReasonVersionNewer}
 	}
 	authors := s.cfg.State.Authors(name, agent.Site, agent.Name)
 	return wire.PactState{

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"context"
 	"errors"
 	"reflect"
 	"slices"
@@ -240,9 +241,17 @@ func TestPactStateIsBounded(t *testing.T) {
 	}
 }
 
+// welcomingServer answers every handshake.
+type welcomingServer struct{ Server }
+
+func (welcomingServer) Handshake(context.Context, HandshakeRequest) (HandshakeResponse, error) {
+	return HandshakeResponse{}, nil
+}
+
 func TestProtocolVersions(t *testing.T) {
+	hub := &adapter{server: welcomingServer{}}
 	for version, reason := range map[uint32]Reason{0: ReasonVersionOlder, Protocol: "", Protocol + 1: ReasonVersionNewer} {
-		if _, err := decodeHandshakeRequest(&syncv1.HandshakeRequest{Protocol: version}); ReasonOf(err) != reason {
+		if _, err := hub.Handshake(t.Context(), &syncv1.HandshakeRequest{Protocol: version}); ReasonOf(fromStatus(err)) != reason {
 			t.Errorf("handshake with protocol %d: %v, want %q", version, err, reason)
 		}
 	}

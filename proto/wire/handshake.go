@@ -3,15 +3,17 @@ package wire
 import (
 	"cmp"
 	"encoding/hex"
+	"math"
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
+	"github.com/entente-sync/entente/proto/ledger"
 )
 
 func encodeHandshakeRequest(req HandshakeRequest) *syncv1.HandshakeRequest {
 	m := &syncv1.HandshakeRequest{
-		Protocol: cmp.Or(req.Protocol, Protocol), Software: req.Software, Incarnation: req.Incarnation,
+		Protocol: cmp.Or(req.Protocol, Protocol), Software: req.Software, Incarnation: req.Incarnation, Level: uint32(req.Level),
 		Pacts: make([]string, len(req.Pacts)),
 	}
 	for i, p := range req.Pacts {
@@ -20,9 +22,10 @@ func encodeHandshakeRequest(req HandshakeRequest) *syncv1.HandshakeRequest {
 	return m
 }
 
+// decodeHandshakeRequest also accepts an older protocol, so that the hub can tell the agent's partners why it stays away.
 func decodeHandshakeRequest(m *syncv1.HandshakeRequest) (HandshakeRequest, error) {
-	if err := checkProtocol(m.GetProtocol()); err != nil {
-		return HandshakeRequest{}, err
+	if m.GetProtocol() > Protocol {
+		return HandshakeRequest{}, checkProtocol(m.GetProtocol())
 	}
 	if n := len(m.GetSoftware()); n > maxSoftwareBytes {
 		return HandshakeRequest{}, Errorf(ReasonMalformed, "software version has %d bytes, limit %d", n, maxSoftwareBytes)
@@ -31,6 +34,7 @@ func decodeHandshakeRequest(m *syncv1.HandshakeRequest) (HandshakeRequest, error
 		return HandshakeRequest{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
 	}
 	req := HandshakeRequest{Protocol: m.GetProtocol(), Software: m.GetSoftware(), Incarnation: m.GetIncarnation()}
+	req.Level = ledger.Level(min(m.GetLevel(), math.MaxUint8))
 	for _, p := range m.GetPacts() {
 		pact, err := decodePact(p)
 		if err != nil {
@@ -145,7 +149,8 @@ func checkProtocol(v uint32) error {
 	case v > Protocol:
 		return Errorf(ReasonVersionNewer, "protocol %d, newest supported is %d", v, Protocol)
 	case v < Protocol:
-		return Errorf(ReasonVersionOlder, "protocol %d, want %d", v, Protocol)
+		return Errorf(ReasonVersionOlder, "this version of Entente is too old for the hub (protocol %d, want %d); "+
+			"upgrade it to %s or later, which keeps its data. Changes wait until then", v, Protocol, ledger.OwnLevel.Release())
 	}
 	return nil
 }

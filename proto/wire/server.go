@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/grpc"
@@ -16,7 +17,7 @@ import (
 // An *Error is sent to the agent. Any other error is sent as ReasonHubInternal without its text, so
 // log it before returning it.
 type Server interface {
-	// Handshake returns one PactState per pact of h, in order.
+	// Handshake returns one PactState per pact of h, in order. If h has an older protocol, the agent gets an error instead.
 	Handshake(ctx context.Context, h HandshakeRequest) (HandshakeResponse, error)
 	// Publish responds to each batch of s in order, until Recv returns io.EOF.
 	Publish(ctx context.Context, s PublishStream) error
@@ -69,7 +70,7 @@ func (a *adapter) Handshake(ctx context.Context, m *syncv1.HandshakeRequest) (*s
 		return nil, toStatus(err)
 	}
 	resp, err := a.server.Handshake(ctx, h)
-	if err != nil {
+	if err = cmp.Or(checkProtocol(h.Protocol), err); err != nil {
 		return nil, toStatus(err)
 	}
 	return encodeHandshakeResponse(resp), nil

@@ -5,9 +5,11 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
+	"github.com/entente-sync/entente/proto/ledger"
 )
 
-// Protocol is the protocol version that this package implements.
+// Protocol is the protocol version that this package implements. A hub serves the agents of the previous release, and the other
+// way around, so a release adds fields and raises [ledger.Level] instead of this number.
 const Protocol = 3
 
 // Limits of the protocol; both sides enforce them.
@@ -47,7 +49,8 @@ type HandshakeRequest struct {
 	Protocol    uint32 // 0 means Protocol
 	Software    string // version for display, at most 255 bytes
 	Incarnation uint64
-	Pacts       []crdt.Pact // at most MaxPacts
+	Pacts       []crdt.Pact  // at most MaxPacts
+	Level       ledger.Level // 0 from an agent of 0.3
 }
 
 // HandshakeResponse describes the hub and the requested pacts.

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -69,7 +70,7 @@ func (l *Loop) negotiate(ctx context.Context, client *wire.Client) (response wir
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	request := wire.HandshakeRequest{
-		Protocol: wire.Protocol, Software: l.config.Software,
+		Protocol: wire.Protocol, Level: ledger.OwnLevel, Software: l.config.Software,
 		Incarnation: incarnation, Pacts: l.config.Pacts,
 	}
 	if response, err = client.Handshake(ctx, request); err != nil {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -49,6 +50,8 @@ type Partner struct {
 	Connected, Syncing bool
 	// LastSeen and LastSyncing are zero if no such report is known.
 	LastSeen, LastSyncing time.Time
+	// Needs is 0 unless the site's version of Entente is too old for the pact.
+	Needs ledger.Level
 }
 
 // Presence reports for one agent. Its methods are safe for concurrent use.
@@ -76,6 +79,7 @@ type activity struct {
 	answered      time.Time
 	observed      time.Time // since when no report of the partner can have been missed
 	seen, syncing time.Time
+	needs         ledger.Level
 }
 
 // NewPresence returns a loop that is not running yet.
@@ -184,7 +188,7 @@ func (l *Presence) record(answer []*wire.Presence) {
 			if !a.isCurrent(now) {
 				a.observed = ago(p.ObservedMs)
 			}
-			a.answered = now
+			a.answered, a.needs = now, ledger.Level(p.NeededLevel)
 			advance(&a.seen, p.SeenMs)
 			advance(&a.syncing, p.SyncingMs)
 			l.activity[member{pact, site}] = a
@@ -210,6 +214,7 @@ func (l *Presence) Partners(pact crdt.Pact) (partners []Partner) {
 		tooEarly := a.observed.After(limit) // the partner may not have had its turn yet
 		partners = append(partners, Partner{
 			Site: site, Connected: tooEarly || a.seen.After(limit), Syncing: tooEarly || a.syncing.After(limit), LastSeen: a.seen, LastSyncing: a.syncing,
+			Needs: a.needs,
 		})
 	}
 	return partners

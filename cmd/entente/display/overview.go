@@ -230,7 +230,7 @@ func describeSync(s *Sync, status *adminv1.AgentStatus, notices []Notice, jobs [
 // judge returns the state of a sync. isLoaded means that the agent has a status for its pact.
 func (s *SyncState) judge(isLoaded bool, notices []Notice) State {
 	waitsForPartner := func(n Notice) bool {
-		return n.Code == admin.CodePartnerOffline || n.Code == admin.CodePartnerPaused || n.Code == admin.CodePartnerNotSyncing
+		return slices.Contains([]string{admin.CodePartnerOffline, admin.CodePartnerPaused, admin.CodePartnerNotSyncing, admin.CodePartnerOutdated}, n.Code)
 	}
 	switch state := s.Pact.State; {
 	case IsOver(s.Pact):

@@ -872,8 +872,10 @@ type PartnerStatus struct {
 	// False if no agent of the site has been able to sync the pact for 30 seconds.
 	Syncing bool `protobuf:"varint,3,opt,name=syncing,proto3" json:"syncing,omitempty"`
 	// The site's last report, and the last in which it could sync. Unset if none is known.
-	LastSeen      *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=last_seen,json=lastSeen,proto3" json:"last_seen,omitempty"`
-	LastSyncing   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=last_syncing,json=lastSyncing,proto3" json:"last_syncing,omitempty"`
+	LastSeen    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=last_seen,json=lastSeen,proto3" json:"last_seen,omitempty"`
+	LastSyncing *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=last_syncing,json=lastSyncing,proto3" json:"last_syncing,omitempty"`
+	// Set if the site's version of Entente is too old for the pact: the version that it needs, such as "0.4".
+	NeededVersion string `protobuf:"bytes,6,opt,name=needed_version,json=neededVersion,proto3" json:"needed_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -941,6 +943,13 @@ func (x *PartnerStatus) GetLastSyncing() *timestamppb.Timestamp {
 		return x.LastSyncing
 	}
 	return nil
+}
+
+func (x *PartnerStatus) GetNeededVersion() string {
+	if x != nil {
+		return x.NeededVersion
+	}
+	return ""
 }
 
 // MemberStorage is one member's use of a pact's storage.
@@ -2584,13 +2593,14 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\tFirstLoad\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\x04R\x04done\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x04R\x05total\x127\n" +
-	"\tremaining\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\tremaining\"\xd3\x01\n" +
+	"\tremaining\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\tremaining\"\xfa\x01\n" +
 	"\rPartnerStatus\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x1c\n" +
 	"\tconnected\x18\x02 \x01(\bR\tconnected\x12\x18\n" +
 	"\asyncing\x18\x03 \x01(\bR\asyncing\x127\n" +
 	"\tlast_seen\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\blastSeen\x12=\n" +
-	"\flast_syncing\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\vlastSyncing\"\xb4\x01\n" +
+	"\flast_syncing\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\vlastSyncing\x12%\n" +
+	"\x0eneeded_version\x18\x06 \x01(\tR\rneededVersion\"\xb4\x01\n" +
 	"\rMemberStorage\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1f\n" +

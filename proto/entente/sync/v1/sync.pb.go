@@ -200,8 +200,11 @@ type Presence struct {
 	ObservedMs int64 `protobuf:"varint,3,opt,name=observed_ms,json=observedMs,proto3" json:"observed_ms,omitempty"`
 	// The last report of any agent of the site, and the last in which it could sync. Each is
 	// -1 if there was none.
-	SeenMs        int64 `protobuf:"varint,4,opt,name=seen_ms,json=seenMs,proto3" json:"seen_ms,omitempty"`
-	SyncingMs     int64 `protobuf:"varint,5,opt,name=syncing_ms,json=syncingMs,proto3" json:"syncing_ms,omitempty"`
+	SeenMs    int64 `protobuf:"varint,4,opt,name=seen_ms,json=seenMs,proto3" json:"seen_ms,omitempty"`
+	SyncingMs int64 `protobuf:"varint,5,opt,name=syncing_ms,json=syncingMs,proto3" json:"syncing_ms,omitempty"`
+	// If the hub has refused the site's agent as too old for the pact: the level that it needs.
+	// Otherwise 0.
+	NeededLevel   uint32 `protobuf:"varint,6,opt,name=needed_level,json=neededLevel,proto3" json:"needed_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -267,6 +270,13 @@ func (x *Presence) GetSeenMs() int64 {
 func (x *Presence) GetSyncingMs() int64 {
 	if x != nil {
 		return x.SyncingMs
+	}
+	return 0
+}
+
+func (x *Presence) GetNeededLevel() uint32 {
+	if x != nil {
+		return x.NeededLevel
 	}
 	return 0
 }
@@ -439,7 +449,7 @@ func (x *ErrorDetail) GetLeader() string {
 // HandshakeRequest describes the agent.
 type HandshakeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The agent's protocol version; this file is version 1. An unsupported version fails
+	// The agent's protocol version; this file is version 3. An unsupported version fails
 	// with FAILED_PRECONDITION and "version.newer" or "version.older".
 	Protocol uint32 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	// The agent's software version, for display.
@@ -447,7 +457,10 @@ type HandshakeRequest struct {
 	// The agent's current incarnation.
 	Incarnation uint64 `protobuf:"varint,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// The pacts that the agent syncs.
-	Pacts         []string `protobuf:"bytes,4,rep,name=pacts,proto3" json:"pacts,omitempty"`
+	Pacts []string `protobuf:"bytes,4,rep,name=pacts,proto3" json:"pacts,omitempty"`
+	// The highest level of ledgers that the agent can read; see ledger.Level. 0 counts as 1.
+	// The hub refuses a pact that needs more with "version.newer", and serves the others.
+	Level         uint32 `protobuf:"varint,5,opt,name=level,proto3" json:"level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -508,6 +521,13 @@ func (x *HandshakeRequest) GetPacts() []string {
 		return x.Pacts
 	}
 	return nil
+}
+
+func (x *HandshakeRequest) GetLevel() uint32 {
+	if x != nil {
+		return x.Level
+	}
+	return 0
 }
 
 // HandshakeResponse describes the hub.
@@ -3146,7 +3166,7 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"G\n" +
 	"\x0eReportResponse\x125\n" +
-	"\bpartners\x18\x01 \x03(\v2\x19.entente.sync.v1.PresenceR\bpartners\"\x8b\x01\n" +
+	"\bpartners\x18\x01 \x03(\v2\x19.entente.sync.v1.PresenceR\bpartners\"\xae\x01\n" +
 	"\bPresence\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x1f\n" +
@@ -3154,7 +3174,8 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"observedMs\x12\x17\n" +
 	"\aseen_ms\x18\x04 \x01(\x03R\x06seenMs\x12\x1d\n" +
 	"\n" +
-	"syncing_ms\x18\x05 \x01(\x03R\tsyncingMs\")\n" +
+	"syncing_ms\x18\x05 \x01(\x03R\tsyncingMs\x12!\n" +
+	"\fneeded_level\x18\x06 \x01(\rR\vneededLevel\")\n" +
 	"\rListenRequest\x12\x18\n" +
 	"\asecrets\x18\x01 \x03(\fR\asecrets\"<\n" +
 	"\x0eListenResponse\x12\x12\n" +
@@ -3163,12 +3184,13 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\vErrorDetail\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\tR\x06leader\"\x82\x01\n" +
+	"\x06leader\x18\x03 \x01(\tR\x06leader\"\x98\x01\n" +
 	"\x10HandshakeRequest\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12 \n" +
 	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x14\n" +
-	"\x05pacts\x18\x04 \x03(\tR\x05pacts\"\xc4\x01\n" +
+	"\x05pacts\x18\x04 \x03(\tR\x05pacts\x12\x14\n" +
+	"\x05level\x18\x05 \x01(\rR\x05level\"\xc4\x01\n" +
 	"\x11HandshakeResponse\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12\x10\n" +
 	"\x03hub\x18\x02 \x01(\tR\x03hub\x12\x14\n" +
