@@ -18,6 +18,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"filippo.io/age"
@@ -30,6 +31,9 @@ import (
 
 // Format is the format version of a backup. The snapshot inside has its own.
 const Format = 4
+
+// releasedFormats differ only in their snapshots.
+var releasedFormats = []byte{2, Format}
 
 const (
 	magic          = "entente hub backup\n"
@@ -113,8 +117,8 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 		return h, nil, errorf(CodeNewer, "backup format %d, but this version supports %d", format, Format)
 	case format == 0:
 		return h, nil, errorf(CodeDamaged, "invalid backup format 0")
-	case format < Format:
-		return h, nil, errorf(CodeOlder, "%w: backup format %d, but this version supports %d", crdt.ErrOlder, format, Format)
+	case !slices.Contains(releasedFormats, format):
+		return h, nil, errorf(CodeOlder, "%w: backup format %d, from which there is no upgrade", crdt.ErrOlder, format)
 	}
 	size := binary.BigEndian.Uint32(head[len(magic)+1:])
 	if size > maxHeaderBytes {

@@ -68,7 +68,7 @@ var nextSteps = map[Code]string{
 	CodeNotBackup:     "pass a file written by `entente hub backup save` or by a scheduled backup",
 	CodeDamaged:       "use an older backup; this one cannot be repaired, and nothing was changed",
 	CodeNewer:         "use the version of Entente that wrote it, or a later one",
-	CodeOlder:         "restore it with the older version, and export each sync and its links there; see docs/compatibility.md#move-to-a-newer-format",
+	CodeOlder:         "restore it with the older version, and move your syncs to a new directory; see docs/compatibility.md#move-to-a-newer-format",
 	CodeEncrypted:     "pass the age identity of one of its recipients with --identity FILE",
 	CodeWrongIdentity: "use the identity of a recipient that was configured when the backup was written",
 	CodeOtherHub:      "use a backup of this node's hub, or pass --new-cluster to start this hub as a copy of the other",

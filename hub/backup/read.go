@@ -9,6 +9,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
@@ -110,6 +111,8 @@ func (f *reader) classify(err error) error {
 	var backupErr *Error
 	switch {
 	case err == nil, errors.As(err, &backupErr):
+	case errors.Is(err, pact.ErrRemovedSetting), errors.Is(err, crdt.ErrOlder):
+		return newError(CodeOlder, err)
 	case errors.Is(err, store.ErrNewer), errors.Is(err, pact.ErrNewer):
 		return newError(CodeNewer, err)
 	case errors.Is(err, store.ErrDamaged), errors.Is(err, pact.ErrMalformed), errors.Is(err, pact.ErrInvalid),

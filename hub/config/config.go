@@ -5,6 +5,7 @@
 package config
 
 import (
+	"context"
 	"cmp"
 	"crypto/tls"
 	"log/slog"
@@ -17,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/proto/platform/configfile"
+	"github.com/entente-sync/entente/proto/platform/migrate"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -84,6 +86,14 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 		return nil, err
 	}
 	return in.load(r, path, log, metrics)
+}
+
+// DataDir describes the node's data directory, for an upgrade.
+func (h *Hub) DataDir() configfile.DataDir {
+	d := recovery.Upgrade(h.Config.Dir)
+	convert := d.Convert
+	d.Convert = func(ctx context.Context, u *migrate.Upgrade) error { return configfile.OtherFormat(h.Document, convert(ctx, u)) }
+	return configfile.DataDir{Directory: d, Doc: h.Document}
 }
 
 // CheckHub validates src as the next content of the hub config file at path.

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/entente-sync/entente/hub/replica/transport"
 )
 
 // Leader returns the leader's name, or "" if there is no known leader.
@@ -124,24 +126,24 @@ func (r *Replica) ConfirmLeadership() (since time.Time, ok bool) {
 		return since, false
 	}
 	for ; r.Leading() && r.raft.CurrentTerm() == l.term; time.Sleep(time.Millisecond) {
-		if r.isConfirmed(l.term, began) {
+		if isConfirmed(r.servers(), r.transport, r.cfg.Node, l.term, began) {
 			return l.since, true
 		}
 	}
 	return since, false // without a quorum, Raft steps down after Config.LeaderLease
 }
 
-// isConfirmed reports whether a majority of the voters have accepted this node as the leader of term,
+// isConfirmed reports whether a majority of the voters have accepted the node self as the leader of term,
 // in response to requests that were sent after the given time.
-func (r *Replica) isConfirmed(term uint64, after time.Time) bool {
+func isConfirmed(servers []raft.Server, t *transport.Transport, self string, term uint64, after time.Time) bool {
 	voters, confirmed := 0, 0
-	for _, server := range r.servers() {
+	for _, server := range servers {
 		if server.Suffrage != raft.Voter {
 			continue
 		}
 		voters++
-		f, known := r.transport.Follower(string(server.ID), term)
-		if string(server.ID) == r.cfg.Node || known && f.ConfirmedAt.After(after) {
+		f, known := t.Follower(string(server.ID), term)
+		if string(server.ID) == self || known && f.ConfirmedAt.After(after) {
 			confirmed++
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/hub/store"
+	"github.com/entente-sync/entente/proto/platform/migrate"
 )
 
 // Erasing a pact or a record deletes it from the state, but its bytes stay in the files of the log and of the
@@ -79,6 +80,9 @@ func (r *Replica) purge() error {
 	}
 	if first != 0 && first <= p.sealed {
 		return fmt.Errorf("the log still starts at entry %d, want one after %d", first, p.sealed)
+	}
+	if err := migrate.RemoveSaved(r.cfg.Dir); err != nil {
+		return err
 	}
 	if err := r.volume.CheckFits(r.volume.StateBytes()); err != nil {
 		return err

@@ -3,6 +3,7 @@ package state
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -10,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -153,7 +155,9 @@ func decodeLedger(name crdt.Pact, b []byte) (*LedgerState, error) {
 		return nil, fmt.Errorf("%w: the ledger of pact %s is malformed", ErrDamaged, name)
 	}
 	var err error
-	if s.Ledger, err = ledger.Load(name, entries); err != nil {
+	if s.Ledger, err = ledger.Load(name, entries); errors.Is(err, pact.ErrRemovedSetting) {
+		return nil, err
+	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	s.finish(s.Entries())

@@ -14,7 +14,7 @@ import (
 var ErrDamaged = errors.New("hub state is damaged")
 
 // ErrNewer means that stored state has a newer format. The node must stop and be upgraded.
-var ErrNewer = errors.New("hub store was written by a newer version of Entente")
+var ErrNewer = crdt.ErrNewer
 
 // Store holds the rows of a Machine, ordered by key. It need not make a Write atomic or durable,
 // because only the rows at a [Machine.Save] can be loaded.

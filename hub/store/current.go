@@ -22,6 +22,7 @@ const (
 
 // manifest is the content of CURRENT.
 type manifest struct {
+	format     int
 	generation uint64 // number of the database directory; 0 in a new store
 	index      uint64
 	ts         uint64
@@ -40,11 +41,10 @@ func readCurrent(dir string) (manifest, error) {
 		return manifest{}, fmt.Errorf("%w: file %s is empty", ErrDamaged, currentFile)
 	}
 	format, err := strconv.ParseUint(fields[0], 10, 32)
-	if err == nil && format > 0 && format < Format {
-		return manifest{}, fmt.Errorf("%s: %w: format %d, but this version supports %d", dir, crdt.ErrOlder, format, Format)
-	}
-	if err == nil && format > Format {
-		return manifest{}, fmt.Errorf("%w: format %d, but this version supports %d", ErrNewer, format, Format)
+	if err == nil && format > 0 {
+		if err := formats.Check(int(format)); err != nil {
+			return manifest{}, fmt.Errorf("%s: %w", dir, err)
+		}
 	}
 	if err != nil || format == 0 || len(fields) != 4 {
 		return manifest{}, fmt.Errorf("%w: file %s is unreadable", ErrDamaged, currentFile)
@@ -58,17 +58,20 @@ func readCurrent(dir string) (manifest, error) {
 	if _, err := os.Stat(stateDir(dir, generation)); err != nil {
 		return manifest{}, fmt.Errorf("%w: the database that %s names: %w", ErrDamaged, currentFile, err)
 	}
-	return manifest{generation, index, ts}, nil
+	return manifest{int(format), generation, index, ts}, nil
 }
 
-// CheckFormat returns an error that wraps ErrNewer if the store in dir has a newer format, or crdt.ErrOlder. It changes
-// nothing. Open reports all other problems.
-func CheckFormat(dir string) error {
-	if _, err := readCurrent(dir); errors.Is(err, ErrNewer) || errors.Is(err, crdt.ErrOlder) {
-		return err
+// IsOld reports whether the store in dir needs Upgrade. The error wraps crdt.ErrNewer or crdt.ErrOlder if this version cannot read
+// the store at all. IsOld changes nothing, and leaves all other problems to Open.
+func IsOld(dir string) (bool, error) {
+	cur, err := readCurrent(dir)
+	if errors.Is(err, crdt.ErrNewer) || errors.Is(err, crdt.ErrOlder) {
+		return false, err
 	}
-	return nil
+	return cur.isOld(), nil
 }
+
+func (c manifest) isOld() bool { return c.format != 0 && c.format != Format }
 
 // checkNoOrphans returns ErrDamaged if dir contains a database, so that a store that lost CURRENT
 // is not mistaken for a new one.

@@ -7,8 +7,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
 )
 
@@ -58,8 +60,10 @@ func writeSnapshot(w io.Writer, rows state.Rows) error {
 }
 
 // SnapshotRows returns the rows of the snapshot in r, which can be read once. Bytes after the snapshot
-// are an error. An error wraps ErrDamaged or ErrNewer, or comes from r. It does not check the rows
+// are an error. An error wraps ErrDamaged, ErrNewer or crdt.ErrOlder, or comes from r. It does not check the rows
 // themselves; state.Verify does.
+//
+// The rows of an earlier version are converted in a copy in the system's temporary directory.
 func SnapshotRows(r io.Reader) state.Rows {
 	return func(visit func(key, value []byte) error) error {
 		if err := readSnapshot(bufio.NewReaderSize(r, bufferBytes), visit); err != nil {
@@ -71,10 +75,20 @@ func SnapshotRows(r io.Reader) state.Rows {
 
 func readSnapshot(r *bufio.Reader, visit func(key, value []byte) error) error {
 	sum := sha256.New()
-	in := io.TeeReader(r, sum)
-	if err := readHeader(in); err != nil {
+	format, err := readHeader(io.TeeReader(r, sum))
+	if err != nil {
 		return err
 	}
+	rows := func(visit func(key, value []byte) error) error { return readRows(r, sum, visit) }
+	if format != Format {
+		return visitUpgraded(rows, format, visit)
+	}
+	return rows(visit)
+}
+
+// readRows reads the rest of a snapshot, whose earlier bytes sum has received.
+func readRows(r *bufio.Reader, sum hash.Hash, visit func(key, value []byte) error) error {
+	in := io.TeeReader(r, sum)
 	var sizes [rowHeaderBytes]byte
 	var row []byte
 	for {
@@ -98,19 +112,22 @@ func readSnapshot(r *bufio.Reader, visit func(key, value []byte) error) error {
 	}
 }
 
-// readHeader checks the magic and the format.
-func readHeader(r io.Reader) error {
+// readHeader checks the magic, and returns the format of a store that has such rows.
+func readHeader(r io.Reader) (format int, err error) {
 	head := make([]byte, len(snapshotMagic)+1)
 	if err := readFull(r, head); err != nil {
-		return err
+		return 0, err
 	}
-	switch format := head[len(snapshotMagic)]; {
-	case !bytes.HasPrefix(head, []byte(snapshotMagic)), format < SnapshotFormat:
-		return fmt.Errorf("%w: not a hub snapshot", ErrDamaged)
-	case format > SnapshotFormat:
-		return fmt.Errorf("%w: snapshot format %d, but this version supports %d", ErrNewer, format, SnapshotFormat)
+	version := head[len(snapshotMagic)]
+	switch format = formatOfSnapshot[version]; {
+	case !bytes.HasPrefix(head, []byte(snapshotMagic)), version == 0:
+		return 0, fmt.Errorf("%w: not a hub snapshot", ErrDamaged)
+	case version > SnapshotFormat:
+		return 0, fmt.Errorf("%w: snapshot format %d, but this version supports %d", ErrNewer, version, SnapshotFormat)
+	case format == 0:
+		return 0, fmt.Errorf("%w: snapshot format %d", crdt.ErrOlder, version)
 	}
-	return nil
+	return format, nil
 }
 
 // readTrailer checks that r has the given hash and nothing more.

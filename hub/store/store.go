@@ -7,6 +7,8 @@
 // A snapshot is the whole state as one stream, for lagging peers and for backups. Stream writes one, and
 // Restore replaces the store with one.
 //
+// Upgrade converts the store of an earlier version, and SnapshotRows its snapshots.
+//
 // Within hub, it may import state/...
 package store
 
@@ -37,6 +39,8 @@ var (
 	ErrClosed = errors.New("hub store is closed")
 )
 
+const defaultMemTableBytes = 16 << 20
+
 // Options configures a Store.
 type Options struct {
 	MemTableBytes int64 // size of one Badger memtable; 0 means 16 MiB
@@ -62,7 +66,7 @@ type Store struct {
 // caller must Close the store.
 func Open(dir string, opts Options) (*Store, error) {
 	if opts.MemTableBytes == 0 {
-		opts.MemTableBytes = 16 << 20
+		opts.MemTableBytes = defaultMemTableBytes
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("hub store: %w", err)
@@ -100,6 +104,9 @@ func (s *Store) open() error {
 	if err != nil {
 		return err
 	}
+	if cur.isOld() {
+		return fmt.Errorf("%s has format %d; start the node once, which upgrades it", s.dir, cur.format)
+	}
 	if cur.generation == 0 {
 		cur.generation = 1
 		if err := os.MkdirAll(stateDir(s.dir, cur.generation), 0o700); err != nil {
@@ -112,15 +119,9 @@ func (s *Store) open() error {
 	if err := removeOtherGenerations(s.dir, cur.generation); err != nil {
 		return err
 	}
-	db, err := openDatabase(s.dir, cur.generation, s.opts)
+	db, err := openCheckpoint(s.dir, cur, s.opts)
 	if err != nil {
 		return err
-	}
-	if err := checkCheckpoint(db, cur); err != nil {
-		return errors.Join(err, db.close())
-	}
-	if err := db.rollBack(cur.ts); err != nil {
-		return errors.Join(err, db.close())
 	}
 	if db.lostTables && cur.index != 0 {
 		if err := db.verify(); err != nil {
@@ -130,6 +131,21 @@ func (s *Store) open() error {
 	s.db.Store(db)
 	s.index.Store(cur.index)
 	return nil
+}
+
+// openCheckpoint opens the database that cur names, and returns it to that checkpoint.
+func openCheckpoint(dir string, cur manifest, opts Options) (*database, error) {
+	db, err := openDatabase(dir, cur.generation, opts)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkCheckpoint(db, cur); err != nil {
+		return nil, errors.Join(err, db.close())
+	}
+	if err := db.rollBack(cur.ts); err != nil {
+		return nil, errors.Join(err, db.close())
+	}
+	return db, nil
 }
 
 // checkCheckpoint returns ErrDamaged if db has silently lost the checkpoint that cur names.
@@ -200,7 +216,7 @@ func (s *Store) commit(c Checkpoint) error {
 	if err := c.db.sync(); err != nil {
 		return err
 	}
-	if err := writeCurrent(s.dir, manifest{c.db.generation, c.Index, c.ts}); err != nil {
+	if err := writeCurrent(s.dir, manifest{Format, c.db.generation, c.Index, c.ts}); err != nil {
 		return err
 	}
 	c.db.setCheckpoint(c.ts)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -20,7 +21,7 @@ const (
 )
 
 // ErrNewer reports a log in a newer format.
-var ErrNewer = errors.New("raft log was written by a newer version of Entente")
+var ErrNewer = crdt.ErrNewer
 
 // CheckFormat returns an error that wraps ErrNewer if the log in dir has a newer format. It changes
 // nothing. Open reports all other problems.

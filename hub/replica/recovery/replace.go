@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/hub/replica/raftlog"
 	"github.com/entente-sync/entente/hub/store"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/migrate"
 )
 
 // ErrRecoveryIncomplete reports a directory in which Replace was interrupted. FinishReplace
@@ -113,11 +115,20 @@ func checkMarker(dir, marker string, incomplete error) error {
 	return cmp.Or(err, fmt.Errorf("%w: %s", incomplete, dir))
 }
 
-// CheckFormat fails if a newer version has written the log or the store in a node's directory. Call it
+// CheckFormat fails if this version can neither open nor upgrade the log or the store in a node's directory. Call it
 // before opening either, because opening repairs and rewrites files.
 func CheckFormat(dir string) error {
-	if err := cmp.Or(raftlog.CheckFormat(filepath.Join(dir, disk.LogDir)), store.CheckFormat(filepath.Join(dir, disk.StateDir))); err != nil {
+	if err := raftlog.CheckFormat(filepath.Join(dir, disk.LogDir)); err != nil {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
-	return nil
+	_, err := store.IsOld(filepath.Join(dir, disk.StateDir))
+	return err
+}
+
+// Upgrade describes a node's directory for migrate.Run.
+func Upgrade(dir string) migrate.Directory {
+	return migrate.Directory{
+		Path: dir, Store: disk.StateDir, Saved: []string{disk.LogDir, disk.SnapshotsDir}, IsOld: store.IsOld,
+		Convert: func(ctx context.Context, u *migrate.Upgrade) error { return store.Upgrade(ctx, u.Store, u.Progress) },
+	}
 }

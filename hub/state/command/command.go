@@ -17,18 +17,27 @@ type Command interface {
 // FeatureVersion identifies the commands and pact formats that a node can apply. Each node
 // announces its version, and the leader proposes a command only if every member supports it.
 // Otherwise an older node would stop at the command, or refuse a pact that the others accept.
+// The numbers are those of [ledger.Level].
 type FeatureVersion uint8
 
 // The range of feature versions that this program supports. Increment CurrentFeatureVersion
 // whenever a command kind, a field of a stored message or a pact format is added, or the meaning of a command changes.
 const (
 	MinFeatureVersion     FeatureVersion = 1
-	CurrentFeatureVersion FeatureVersion = 1
+	CurrentFeatureVersion FeatureVersion = 2
 )
 
 // RequiredVersion returns the feature version that every member must support before the command
-// is proposed. So far, all commands belong to the first version.
-func RequiredVersion(Command) FeatureVersion { return MinFeatureVersion }
+// is proposed.
+func RequiredVersion(c Command) FeatureVersion {
+	needed := MinFeatureVersion
+	if c, ok := c.(*AppendLedger); ok {
+		for _, e := range c.Entries {
+			needed = max(needed, FeatureVersion(e.Needs()))
+		}
+	}
+	return needed
+}
 
 // HubID is the permanent, random id of a hub.
 type HubID [16]byte
