@@ -221,7 +221,7 @@ func (b *Binding) Debounce(f crdt.Field) time.Duration {
 func (b *Binding) SharesNumber() bool { return b.keys.ShareNumber }
 
 // HidesRequester reports whether the name of a ticket's requester stays behind when the ticket's number is shared.
-func (b *Binding) HidesRequester() bool {
+func HidesRequester(b *Binding) bool {
 	return b.keys.ShareRequester != nil && !*b.keys.ShareRequester
 }
 

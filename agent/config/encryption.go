@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/configfile"
+	"github.com/entente-sync/entente/proto/platform/migrate"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -227,7 +228,7 @@ func matches(dir string, patterns ...string) (files []string) {
 // replaced and temporary files. The agent must not be running.
 func (s Secrets) EncryptData() error {
 	// The credentials come first, because they decide which key is the right one.
-	return s.encrypt(0, matches(s.dataDir, "credentials*/*.key*", "hubs/*/credentials*/*.key*", "pacts/*", "webhooks/*", "connections/*/*", "*.key", "*.key.new", "accounts.json*"))
+	return s.encrypt(0, matches(s.dataDir, "credentials*/*.key*", "hubs/*/credentials*/*.key*", "pacts/*", migrate.SavedDir+"/pacts/*", "webhooks/*", "connections/*/*", "*.key", "*.key.new", "accounts.json*"))
 }
 
 // EncryptNamed encrypts the files of Named that have not changed for the time settled, so that it does

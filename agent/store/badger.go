@@ -15,27 +15,15 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
 
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
-
-// Format is the version of the directory layout and row encodings, and of those files in an agent's data
-// directory that have no version of their own. Open refuses a store with another version without modifying it.
-const Format = 5
-
-// ErrNewer means that the directory was written by a newer program.
-var ErrNewer = errors.New("agent store was written by a newer version of Entente")
 
 // ErrDiskFull means that the store's volume has too little free space. Nothing was written.
 var ErrDiskFull = badgerdir.ErrDiskFull
 
 // NeededBytes returns the free disk space that the store in dir needs. dir need not exist.
 func NeededBytes(dir string) int64 { return badgerdir.NeededBytes(filepath.Join(dir, "db")) }
-
-// formatFile holds the format version. It is outside the database so that it can be checked before
-// any database file is touched.
-const formatFile = "FORMAT"
 
 // These sizes are small because an agent shares its machine with other programs.
 const (
@@ -96,6 +84,10 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 	if err := checkFormat(dir); err != nil {
 		return nil, err
 	}
+	return openAnyFormat(dir, space)
+}
+
+func openAnyFormat(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 	unlock, err := lockStore(dir)
 	if err != nil {
 		return nil, err
@@ -310,40 +302,6 @@ func (s *Badger) Close() error {
 		return fmt.Errorf("agent store: close: %w", err)
 	}
 	return nil
-}
-
-// checkFormat validates the format file, or creates it in a new directory.
-func checkFormat(dir string) error {
-	if _, err := FormatOf(dir); !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	if _, err := os.Stat(filepath.Join(dir, "db")); err == nil {
-		return fmt.Errorf("%w: %s is missing but a database exists", ErrDamaged, formatFile)
-	}
-	if err := atomicfile.WriteFile(filepath.Join(dir, formatFile), []byte(strconv.Itoa(Format)+"\n")); err != nil {
-		return fmt.Errorf("agent store: %w", err)
-	}
-	return nil
-}
-
-// FormatOf returns the format version of the store in dir. It modifies nothing, so the store may be
-// open in another process. The error wraps os.ErrNotExist if there is no store, and ErrNewer or crdt.ErrOlder if
-// this program cannot read it.
-func FormatOf(dir string) (int, error) {
-	text, err := os.ReadFile(filepath.Join(dir, formatFile))
-	if err != nil {
-		return 0, fmt.Errorf("agent store: %w", err)
-	}
-	n, err := strconv.Atoi(strings.TrimSpace(string(text)))
-	switch {
-	case err != nil || n < 1:
-		return 0, fmt.Errorf("%w: %s does not contain a positive integer", ErrDamaged, formatFile)
-	case n < Format:
-		return n, fmt.Errorf("%s: %w: format %d, but this version supports %d", dir, crdt.ErrOlder, n, Format)
-	case n > Format:
-		return n, fmt.Errorf("%s: %w: format %d, but this version supports %d", dir, ErrNewer, n, Format)
-	}
-	return n, nil
 }
 
 // lockFile is the file in which Badger records the ID of the process that has it open.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/storetest"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -59,7 +58,7 @@ func TestBadgerKeepsUpdatesAcrossReopen(t *testing.T) {
 }
 
 func TestBadgerRefusesUnknownFormat(t *testing.T) {
-	for text, want := range map[string]error{"2\n": crdt.ErrOlder, "99\n": store.ErrNewer, "one\n": nil, "0": nil} {
+	for text, want := range map[string]error{"2\n": nil, "99\n": store.ErrNewer, "one\n": nil, "0": nil} {
 		dir := t.TempDir()
 		if err := os.WriteFile(filepath.Join(dir, "FORMAT"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -98,15 +98,13 @@ func (s *Badger) loadDigest() (err error) {
 }
 
 // AddDigest computes and stores the digest of a store from before format 6, which has none. Such a store can be read and
-// updated, but Verify reports it as damaged. AddDigest does nothing if the store has a digest.
+// updated, but Verify reports it as damaged. A digest that the store has is replaced, because it is stale if the user
+// has gone back to format 5 in between.
 //
 // It reads all rows, in bounded memory, and calls progress every few thousand rows and at the end with the number read so
 // far. Updates wait meanwhile. It commits only once, so after an error or a kill the store is unchanged.
 func (s *Badger) AddDigest(ctx context.Context, progress func(rows int64)) error {
 	return s.Update(func(Tx) error {
-		if s.digest != nil {
-			return nil
-		}
 		tx := s.begin()
 		defer tx.discard()
 		found, err := tx.computeDigest(ctx, progress)

@@ -118,7 +118,7 @@ func TestAddDigest(t *testing.T) {
 	for range 2 {
 		check(t, s.AddDigest(t.Context(), func(rows int64) { progress = append(progress, rows) }))
 	}
-	if want := []int64{digestChunkRows, total}; !slices.Equal(progress, want) {
+	if want := []int64{digestChunkRows, total, digestChunkRows, total}; !slices.Equal(progress, want) {
 		t.Errorf("the progress was %v, want %v", progress, want)
 	}
 	check(t, setAll(s, map[string][]byte{"large": {1}, "new": {2}}))

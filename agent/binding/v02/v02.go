@@ -15,11 +15,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// Convert is [ConvertWith] without the agent's connections. It takes a binding that names no connector for a binding of the
-// connector that has its connection's name.
-func Convert(src []byte) (out []byte, notices []string, err error) { return ConvertWith(src, nil) }
-
-// ConvertWith returns the text of a binding file of version 0.2 with the settings that keep its meaning, and one sentence for
+// Convert returns the text of a binding file of version 0.2 with the settings that keep its meaning, and one sentence for
 // each change. It only adds keys, and keeps comments and layout. Converting the result again changes nothing. The caller must know
 // that src comes from version 0.2, because the text does not show that.
 //
@@ -28,7 +24,7 @@ func Convert(src []byte) (out []byte, notices []string, err error) { return Conv
 //
 // A document that is malformed or no binding stays as it is, for the loader to report. An error means that a setting has no
 // equivalent, or that the file's layout cannot be edited. Its message says what to do.
-func ConvertWith(src []byte, connectorOf map[string]string) (out []byte, notices []string, err error) {
+func Convert(src []byte, connectorOf map[string]string) (out []byte, notices []string, err error) {
 	text := bytes.ReplaceAll(src, []byte("\r\n"), []byte("\n"))
 	done := 0
 	for _, span := range yamlfile.Spans(text) {

@@ -17,11 +17,11 @@ const head = "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: 
 func convert(t *testing.T, src string) (string, []string) {
 	t.Helper()
 	connectorOf := map[string]string{"boards": "azuredevops"}
-	out, notices, err := v02.ConvertWith([]byte(src), connectorOf)
+	out, notices, err := v02.Convert([]byte(src), connectorOf)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, more, err := v02.ConvertWith(out, connectorOf); string(again) != string(out) || len(more) > 0 || err != nil {
+	if again, more, err := v02.Convert(out, connectorOf); string(again) != string(out) || len(more) > 0 || err != nil {
 		t.Errorf("the second conversion gives %q, %q, %v", again, more, err)
 	}
 	return string(out), notices
@@ -72,7 +72,7 @@ func TestConvert(t *testing.T) {
 
 func TestRouteIsNotRenamed(t *testing.T) {
 	src := head + "system: {connector: azuredevops, scope: {project: P}}\nroutes: [{scope: {project: Q, type: Bug}}]\n"
-	if _, _, err := v02.Convert([]byte(src)); err == nil || !strings.Contains(err.Error(), "scope.type") {
+	if _, _, err := v02.Convert([]byte(src), nil); err == nil || !strings.Contains(err.Error(), "scope.type") {
 		t.Errorf("got the error %v", err)
 	}
 }

@@ -83,10 +83,14 @@ func ShareByName(t *txn.Txn, system string, key connectors.Key) error {
 	if _, linked, err := t.RecordByKey(system, key); err != nil || linked || sys.Source.Account == "" {
 		return err
 	}
+	hasEarlier, err := sys.Source.Lineage.OriginV02(key).Exists(t.Tx)
+	if err != nil {
+		return err
+	}
 	row := sys.Source.Account.Origin(key)
 	origin, err := row.Load(t.Tx)
 	// The request is stored only if a trace, or the doubt about a missing trace, could keep the record back.
-	if err != nil || len(origin.Traces) == 0 && !mayLackTraces(t, &sys) {
+	if err != nil || len(origin.Traces) == 0 && !hasEarlier && !mayLackTraces(t, &sys) {
 		return err
 	}
 	origin.SharedIn = lists.Add(origin.SharedIn, sys.Source.PactID)
@@ -143,7 +147,11 @@ func loadTraces(t *txn.Txn, rc *plan.Context) (origin shadow.Origin, err error) 
 	if origin, err = sys.Source.Account.Origin(rc.Rec.Key).Load(t.Tx); err != nil {
 		return origin, err
 	}
-	origin.Traces = slices.DeleteFunc(origin.Traces, func(trace shadow.Trace) bool { return !isTraceOf(rc, &trace) })
+	earlier, err := loadTracesV02(t, rc)
+	if err != nil {
+		return origin, err
+	}
+	origin.Traces = slices.DeleteFunc(append(origin.Traces, earlier...), func(trace shadow.Trace) bool { return !isTraceOf(rc, &trace) })
 	rc.Origin.HasReplacedValues = dropReplacedValues(rc, origin.Traces)
 	return origin, nil
 }

@@ -42,8 +42,12 @@ func (l Lineage) HasSameOthers(other Lineage) bool {
 
 // ByKey returns the row of a local record's former link.
 func (l Lineage) ByKey(key connectors.Key) table.Row[Former] {
-	hash := sha256.Sum256([]byte(string(l) + string(key)))
-	return formerLinks.At(string(l), "k"+string(hash[:16]))
+	return formerLinks.At(string(l), "k"+l.hash(key))
+}
+
+func (l Lineage) hash(key connectors.Key) string {
+	sum := sha256.Sum256([]byte(string(l) + string(key)))
+	return string(sum[:16])
 }
 
 // ByRecord returns the row of a shared record's former link.
@@ -132,8 +136,13 @@ func (f *Former) HasCopy(collection connectors.Collection, key string) bool {
 
 // HadOtherContent reports whether the agent has added the local entry of e for the same original, but with another SharedDigest.
 func (f *Former) HadOtherContent(e *EntryLink) bool {
-	then, now := f.Copies[entryPath(e.Collection, e.Key)], e.fingerprint()
-	return then != now && then>>contentBits == now>>contentBits
+	now := e.fingerprint() // it covers the key, so the path does not matter
+	for _, then := range f.Copies {
+		if then != now && then>>contentBits == now>>contentBits {
+			return true
+		}
+	}
+	return false
 }
 
 // FormerState is the state in which a [Former] link has ended.

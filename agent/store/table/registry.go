@@ -100,12 +100,12 @@ var (
 	// agent/core/links
 	Survivors     = defineRefs('>', "merge survivors", system, id("merged record"))
 	MergedRecords = define[agentv1.Marker]('<', "merged records", system, id("survivor"), id("merged record"))
+	Commands      = define[agentv1.NoteTask](0xa1, "commands", system, localKey, text("comment"))
 
 	// agent/core/erasure
 	Erasures = define[agentv1.Erasure]('5', "erasures", pact, text("type"), record)
 
 	// agent/core/pipeline
-	Commands        = define[agentv1.NoteTask](0xa1, "commands", system, localKey, text("comment"))
 	SelectedRecords = define[agentv1.Marker]('+', "selected records", system, localKey)
 	FileSums        = define[agentv1.FileSum]('S', "file sums", system, localKey, text("attachment"))
 	FetchedFiles    = define[agentv1.Marker]('G', "fetched files", system, id("child"))
