@@ -89,7 +89,7 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	}
 	current, visible := r[fieldCorrelationDisplay]
 	switch id := r[fieldCorrelationID]; {
-	case current == text:
+	case current == text, link.URL != "" && strings.HasSuffix(unescapeValue(current), " "+link.URL): // perhaps under another label
 		return nil
 	case !visible:
 		return unsupported("the account may not read the field")

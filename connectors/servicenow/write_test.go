@@ -117,6 +117,12 @@ func TestSetLink(t *testing.T) {
 	if got := f.Stored("incident", key)["correlation_display"]; got != link.Title() {
 		t.Errorf("got %q, want the title without the long URL", got)
 	}
+	const shown = "jira: OPS-12 https://globex.example/OPS-12"
+	relabeled := f.insert("incident", row{"correlation_display": shown})
+	f.must(o.SetLink(t.Context(), relabeled, connectors.Link{ID: link.ID, Label: "Globex", Number: "OPS-12", URL: "https://globex.example/OPS-12"}))
+	if got := f.Stored("incident", relabeled)["correlation_display"]; got != shown {
+		t.Errorf("got %q, want the link to the same ticket unchanged", got)
+	}
 	bonded := f.insert("incident", row{"correlation_id": "another integration"})
 	if err := o.SetLink(t.Context(), bonded, link); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("got %v, want ErrUnsupported", err)

@@ -170,7 +170,8 @@ const secondsTolerance = 60
 func entryMatches(p *Planner, collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
 	diff := c.Seconds - input.Seconds
 	same := model.TrimText(c.Body) == model.TrimText(input.Body) || slices.ContainsFunc(p.Sys.Binding.Collections(), func(rule model.CollectionRule) bool {
-		return rule.Collection() == collection && (rule.Text(c.Body, c.Format) == rule.Text(input.Body, "") || differsOnlyInURLs(rule, c.Body, input.Body))
+		return rule.Collection() == collection &&
+			(rule.Text(c.Body, c.Format) == rule.Text(input.Body, "") || differsOnlyInURLs(rule, c.Body, input.Body) || isV02CopyOf(rule, c, input))
 	})
 	return same && -secondsTolerance < diff && diff < secondsTolerance &&
 		c.Bytes == input.Bytes && model.NormalizeText(value.Text(c.Name)).Equal(model.NormalizeText(value.Text(input.Name)))

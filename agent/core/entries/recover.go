@@ -31,6 +31,9 @@ func cameFromHere(p *Planner, e *entry) bool {
 // system may have put a header before that line. A quoted byline does not count.
 func hasByline(p *Planner, rule model.CollectionRule, c *connectors.Entry) bool {
 	for line := range strings.Lines(rule.Text(c.Body, c.Format)) {
+		if v02Byline.MatchString(line) {
+			return true
+		}
 		author, _, found := wording.CutByline(line)
 		if found && !strings.HasPrefix(line, ">") && slices.ContainsFunc(p.Config.OtherSides(p.System), func(s wording.Side) bool { return s.Name == author.Side.Name }) {
 			return true
