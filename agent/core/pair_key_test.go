@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -42,7 +41,7 @@ func (h *handLinks) settle() {
 	h.runUntilIdle()
 	for _, s := range h.keepers {
 		s.site.view(func(tx store.Tx) error {
-			return pipeline.EachPendingTask(tx, s.name, "", func(key connectors.Key, _ string, task *agentv1.NoteTask) {
+			return links.EachPendingTask(tx, s.name, "", func(key connectors.Key, _ string, task *agentv1.NoteTask) {
 				if pairKey, ok := links.PairKeyOf(task); ok {
 					s.SetPairKey(key, pairKey)
 				}

@@ -145,7 +145,7 @@ func PairKeyOf(task *agentv1.NoteTask) (pairKey string, ok bool) {
 }
 
 func pairRow(end pairEnd, suffix string) table.Row[*agentv1.NoteTask] {
-	return table.Commands.At(end.system, string(end.key), pairKeyTask+suffix)
+	return TaskRow(end.system, end.key, pairKeyTask+suffix)
 }
 
 // loadPair returns the latest pair that the store has for a record, or the zero pair.

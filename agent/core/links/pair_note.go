@@ -9,7 +9,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -171,7 +170,7 @@ func ReadOlderLinks(t *txn.Txn, system string) error {
 	if !hasPairKeys(t, system) {
 		return nil
 	}
-	row := table.NoteTasks.At(system, table.ID(crdt.RecordID{}), pairKeyTask) // its Digest is the last key that was visited
+	row := pairRow(pairEnd{system: system}, "") // its Digest is the last key that was visited
 	progress, err := row.Load(t.Tx)
 	if err != nil || progress.GetOutcome() == agentv1.NoteOutcome_NOTE_OUTCOME_SHOWN {
 		return err
@@ -199,5 +198,5 @@ func ReadOlderLinks(t *txn.Txn, system string) error {
 		return row.Put(t.Tx, &agentv1.NoteTask{Outcome: agentv1.NoteOutcome_NOTE_OUTCOME_SHOWN})
 	}
 	t.WakeAt(t.Now)
-	return row.Put(t.Tx, &agentv1.NoteTask{Digest: string(keys[len(keys)-1])})
+	return row.Put(t.Tx, &agentv1.NoteTask{Digest: string(keys[len(keys)-1]), Outcome: agentv1.NoteOutcome_NOTE_OUTCOME_SKIPPED})
 }

@@ -8,14 +8,13 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -87,7 +86,7 @@ func IsRecentCommand(t *txn.Txn, system string, at time.Time, ahead time.Duratio
 func addCommand(t *txn.Txn, rc *plan.Context, c *connectors.Entry, position int) error {
 	// The neighbors are the systems that sync the same local records in other pacts.
 	for _, system := range slices.Concat([]string{rc.System}, rc.Sys.NeighborNames()) {
-		if known, err := TaskRow(system, rc.Rec.Key, c.Key).Exists(t.Tx); err != nil || known {
+		if known, err := links.TaskRow(system, rc.Rec.Key, c.Key).Exists(t.Tx); err != nil || known {
 			return err
 		}
 	}
@@ -98,24 +97,5 @@ func addCommand(t *txn.Txn, rc *plan.Context, c *connectors.Entry, position int)
 	} else {
 		task.Outcome = agentv1.NoteOutcome_NOTE_OUTCOME_SKIPPED
 	}
-	return TaskRow(rc.System, rc.Rec.Key, c.Key).Put(t.Tx, task)
-}
-
-// TaskRow returns the row of the command in a ticket's comment.
-func TaskRow(system string, ticket connectors.Key, comment string) table.Row[*agentv1.NoteTask] {
-	return table.Commands.At(system, string(ticket), comment)
-}
-
-// EachPendingTask calls visit for each unanswered command of a ticket. If ticket is "", it visits the commands of all tickets.
-func EachPendingTask(tx store.Tx, system string, ticket connectors.Key, visit func(ticket connectors.Key, comment string, task *agentv1.NoteTask)) error {
-	rows := table.Commands.Range(system)
-	if ticket != "" {
-		rows = table.Commands.Range(system, string(ticket))
-	}
-	return rows.Scan(tx, func(key table.Key, task *agentv1.NoteTask) error {
-		if task.Outcome == agentv1.NoteOutcome_NOTE_OUTCOME_UNSPECIFIED {
-			visit(connectors.Key(key.Text(1)), key.Text(2), task)
-		}
-		return nil
-	})
+	return links.TaskRow(rc.System, rc.Rec.Key, c.Key).Put(t.Tx, task)
 }

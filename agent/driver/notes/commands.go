@@ -8,7 +8,6 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/notemark"
-	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/agent/store"
@@ -25,14 +24,14 @@ func TakesCommands(caps connectors.Capabilities, settings binding.Notes) bool {
 
 // scanCommands enqueues the tickets that have a pending command.
 func (w *Writer) scanCommands(tx store.Tx) error {
-	return pipeline.EachPendingTask(tx, w.config.System, "", func(ticket connectors.Key, _ string, _ *agentv1.NoteTask) {
+	return links.EachPendingTask(tx, w.config.System, "", func(ticket connectors.Key, _ string, _ *agentv1.NoteTask) {
 		w.enqueue(item{kind: kindCommands, key: ticket})
 	})
 }
 
 // planCommand returns the task for the oldest pending command of a ticket, or for a pair key that the ticket lacks.
 func (p *planner) planCommand(tx store.Tx, it item) (oldest *task, err error) {
-	err = pipeline.EachPendingTask(tx, p.config.System, it.key, func(_ connectors.Key, comment string, row *agentv1.NoteTask) {
+	err = links.EachPendingTask(tx, p.config.System, it.key, func(_ connectors.Key, comment string, row *agentv1.NoteTask) {
 		if oldest == nil || row.Digest < oldest.row.Digest {
 			oldest = &task{key: it.key, command: comment, row: row}
 		}

@@ -1,7 +1,7 @@
 package notes
 
 import (
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
@@ -20,7 +20,7 @@ const (
 // ledgerRow returns the row for the latest task with t's subject.
 func (w *Writer) ledgerRow(t *task) table.Row[*agentv1.NoteTask] {
 	if t.command != "" {
-		return pipeline.TaskRow(w.config.System, t.key, t.command)
+		return links.TaskRow(w.config.System, t.key, t.command)
 	}
 	return table.NoteTasks.At(w.config.System, table.ID(t.record), t.subject)
 }
