@@ -57,6 +57,13 @@ func ListenAgent(a *config.Agent) error {
 	return s.finish()
 }
 
+// CheckDataDir makes the checks of ListenAgent and ListenHub for the data directory of a file, and for its store.
+func CheckDataDir(doc *yamlfile.Document, dir, store string) error {
+	s := startup{doc: doc}
+	s.checkDir("/dir", dir, store)
+	return s.finish()
+}
+
 // AdviceDir is the remedy for an error of bindingfile.CheckWritableDir.
 const AdviceDir = "give the process's user write access to it, or choose another directory"
 

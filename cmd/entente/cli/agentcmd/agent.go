@@ -63,6 +63,11 @@ func RunAgent(ctx context.Context, opts daemon.Options) error {
 		Read: func() (map[string]connectors.Spec, error) { return all.SpecsFor(opts.File) },
 	}
 	log := opts.Runtime.Log
+	if dir, err := config.DataDir(opts.File); err == nil { // daemon.Open reports the error
+		if err := cmdutil.UpgradeInLog(ctx, log, dir); err != nil {
+			return err
+		}
+	}
 	var process *daemon.Process
 	hangups, stop := reloadOnHangup(func(ctx context.Context) error {
 		_, err := process.Supervisor.Reload(adminrpc.WithCaller(ctx, adminrpc.Caller{Via: "SIGHUP"}))

@@ -104,6 +104,9 @@ func OpenNode(ctx context.Context, file string, agent *OwnAgent, log *slog.Logge
 			loaded.Config.Metrics = agent.Metrics
 		}
 	}
+	if err := cmdutil.UpgradeInLog(ctx, log, loaded.DataDir()); err != nil {
+		return nil, err
+	}
 	if err := daemon.ListenHub(loaded); err != nil {
 		return nil, render.EnvironmentError(err)
 	}

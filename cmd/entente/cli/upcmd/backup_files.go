@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/connectors/profiles"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/migrate"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -70,7 +71,7 @@ func (l *lister) isLeftOut(name string) bool {
 	switch {
 	case !isData:
 		return false
-	case strings.HasPrefix(first, "store"), first == "spool", first == health.ActivityFile, strings.HasSuffix(rest, atomicfile.TempName("")):
+	case strings.HasPrefix(first, "store"), migrate.IsCopy(first), first == "spool", first == health.ActivityFile, strings.HasSuffix(rest, atomicfile.TempName("")):
 		return true
 	case strings.HasPrefix(first, "credentials"):
 		return l.hasHub || first != "credentials" // the own hub issues a new certificate

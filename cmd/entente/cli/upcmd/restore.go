@@ -72,6 +72,9 @@ func (u *up) restore(c *cobra.Command) (*enrollment, error) {
 	if err := u.extractSettings(from, isRepeated); err != nil {
 		return nil, err
 	}
+	if err := u.convertRestoredV02(from); err != nil {
+		return nil, err
+	}
 	if err := datadir.SetRestored(u.path(dataDir), true); err != nil {
 		return nil, err
 	}

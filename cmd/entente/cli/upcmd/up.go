@@ -190,6 +190,9 @@ func (u *up) run(c *cobra.Command, agent func(context.Context, daemon.OwnHub) er
 		return err
 	}
 	defer func() { _ = release() }() // the end of the process releases it too
+	if err := u.upgrade(c.Context()); err != nil {
+		return err
+	}
 	enroll, err := u.prepare(c)
 	if err != nil {
 		return err
