@@ -71,6 +71,7 @@ jobs:
           - e2e SUITE=requests
           - e2e SUITE=verify
           - e2e SUITE=hostile
+          - e2e SUITE=upgrade
           - e2e SUITE=certify
           - e2e SUITE=soak
           - e2e SUITE=crash

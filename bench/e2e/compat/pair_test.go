@@ -72,8 +72,9 @@ func replayWrites(t *testing.T, system *rig.Tracker, path string) {
 	system.Jira.ResetCounts()
 }
 
-func testPairContinues(t *testing.T, r release) {
-	p := openPair(t, r)
+func testPairContinues(t *testing.T, r release) { openPair(t, r).checkContinues(t) }
+
+func (p pair) checkContinues(t *testing.T) {
 	_, err := agenttoken.Parse(string(read(t, p.hub.Dir, tokenFile)))
 	must(t, err)
 	_, err = pacts.ParseCode(string(read(t, p.hub.Dir, invitationFile)))

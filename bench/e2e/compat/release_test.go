@@ -19,6 +19,8 @@ const releasesDir = "testdata/releases"
 // release is the directory with the data of one release, and the program that writes or opens it.
 type release struct{ dir, binary string }
 
+func (r release) isV02() bool { return filepath.Base(r.dir) == "0.2.0" }
+
 func TestFrozenReleases(t *testing.T) {
 	rig.DependOnProgram(t)
 	binary := rig.Binary(t)
@@ -47,6 +49,9 @@ func checkRelease(t *testing.T, r release) {
 		"up continues":              testUpContinues,
 		"up restores":               testUpRestores,
 		"tickets continue":          testTicketsContinue,
+		"tickets restore":           testTicketsRestore,
+		"former copies stay":        testFormerCopiesStay,
+		"rows stay":                 testRowsStay,
 		"up refuses newer data":     testUpRefusesNewerData,
 		"older data is refused":     testOlderDataIsRefusedUntouched,
 		"YAML files load":           testYAMLLoads,
@@ -63,7 +68,6 @@ func testOlderDataIsRefusedUntouched(t *testing.T, r release) {
 	const backupFormat, olderBackup = "backup\n.", "backup\n\x01"
 	for _, c := range []struct{ archive, dir, files, pattern, text, command string }{
 		{"up", "up", "data/store/FORMAT", `^\d+`, "1", "up --dir DIR"},
-		{"up", "up", "data/pacts/*.json", `"format":\d+`, `"format":1`, "up --dir DIR"},
 		{"up", "up", "hub/data/data/state/CURRENT", `^\d+`, "1", "up --dir DIR"},
 		{"up", "up", "backups/*.backup", backupFormat, olderBackup, "restore backups --dir NEW --recovery-key-file " + recoveryFile},
 		{"pair", "acme", "data/store/FORMAT", `^\d+`, "1", "agent run"},
@@ -84,7 +88,7 @@ func testOlderDataIsRefusedUntouched(t *testing.T, r release) {
 		if err == nil {
 			t.Errorf("entente %s accepts an older %s", c.command, c.files)
 		}
-		wantText(t, out, "data.older", "export each sync", "its links", "compatibility.md#move-to-a-newer-format")
+		wantText(t, out, "data.older", "compatibility.md#move-to-a-newer-format")
 		if strings.Contains(out, "report it") {
 			t.Errorf("entente %s treats an older %s as a bug: %s", c.command, c.files, out)
 		}

@@ -17,6 +17,8 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // The titles of the two tickets of each sync, and the comments that only some syncs have.
@@ -30,6 +32,9 @@ const (
 // hostSuffix follows a system's name in its URL. That is the same in every run, because former links belong to it. A proxy leads
 // to the simulator's present port.
 const hostSuffix = ".localhost"
+
+// usedSystems are in the archive. One more, called spare, stays empty.
+var usedSystems = []string{"jira", "snow", "oldjira", "oldsnow", "desk", "client"}
 
 // The comments and files that every sync has.
 var (
@@ -60,6 +65,7 @@ func newTickets(t *testing.T, binary, acmeDir, globexDir string) *tickets {
 		return sync{w.systems[left], w.systems[right]}
 	}
 	w.own, w.former, w.partner = newSync("jira", "snow"), newSync("oldjira", "oldsnow"), newSync("desk", "client")
+	w.systems["spare"] = rig.StartTracker(t)
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.Out.URL.Host = w.systems[strings.TrimSuffix(r.In.Host, hostSuffix)].Address
 	}, ErrorLog: log.New(io.Discard, "", 0)})
@@ -73,8 +79,8 @@ func newTickets(t *testing.T, binary, acmeDir, globexDir string) *tickets {
 func openTickets(t *testing.T, r release) *tickets {
 	dir := r.unpack(t, "tickets")
 	w := newTickets(t, r.binary, filepath.Join(dir, "acme"), filepath.Join(dir, "globex"))
-	for name, system := range w.systems {
-		replayWrites(t, system, filepath.Join(dir, "systems", name+".json"))
+	for _, name := range usedSystems {
+		replayWrites(t, w.systems[name], filepath.Join(dir, "systems", name+".json"))
 	}
 	oldPort := regexp.MustCompile(`agents: .*:(\d+)`).FindStringSubmatch(w.acme.Read("hub/hub.yaml"))[1]
 	replaceText(t, filepath.Join(w.globex.Dir, "agent.yaml"), `[^\s"'\[,]+:`+oldPort+`\b`, "127.0.0.1:"+w.hubPort)
@@ -93,6 +99,29 @@ func (w *tickets) stop() {
 	must(w.t, w.acme.Stop(rig.Timeout))
 }
 
+// connect adds a system to a running agent, with short cycles.
+func (w *tickets) connect(agent *rig.Server, name string) {
+	d := w.systems[name].Jira.Definition
+	agent.Write("password", d.SyncAuth.Secret.Reveal())
+	args := []string{"sync", "connect", name, "--connector", d.Connector, "--url", "http://" + name + hostSuffix, "--secret-file", "password"}
+	if d.Connector == "jira" {
+		agent.Entente(append(args, "--set", "options.deployment=datacenter")...)
+		w.setConfig(agent, "1s", "connections", name, "options", "search_lag")
+	} else {
+		agent.Entente(append(args, "--username", d.SyncAuth.Username)...)
+	}
+	for key, value := range map[string]string{"poll": "250ms", "idle_poll": "250ms", "rate": "1000", "ambiguous_wait": "5s"} {
+		w.setConfig(agent, value, "connections", name, key)
+	}
+	agent.Entente("agent", "reload")
+}
+
+func (w *tickets) setConfig(agent *rig.Server, value string, path ...string) {
+	text, err := yamlfile.Set(agent.Read("agent.yaml"), value, path...)
+	must(w.t, err)
+	must(w.t, atomicfile.WriteFile(filepath.Join(agent.Dir, "agent.yaml"), []byte(text)))
+}
+
 func (w *tickets) createSync(name, left, right string) {
 	w.acme.Entente("sync", "create", left+":OPS", right+":incident", "--name", name, "--template", "mirror", "--yes")
 }
@@ -103,11 +132,48 @@ func testTicketsContinue(t *testing.T, r release) {
 	w.start()
 	awaitComment(t, w.own.left, pendingComment)
 	awaitOutput(t, w.acme, "by jira", "inbox", "--json")
-	w.createSync("again", "oldjira", "oldsnow")
-	w.work("2", w.syncs()...)
+	w.work("2", w.own, w.partner)
 	w.checkOnlyAdded(before, pendingComment, "-2")
+
+	before = w.contents()
+	w.createSync("again", "oldjira", "oldsnow")
+	w.work("3", w.former)
+	w.checkOnlyAdded(before, "-3")
 	checkStoreKept(t, filepath.Join(w.acme.Dir, "data"))
 	checkStoreKept(t, filepath.Join(w.globex.Dir, "data"))
+}
+
+// The backup lacks the late and the pending comment.
+func testTicketsRestore(t *testing.T, r release) {
+	w := openTickets(t, r)
+	before, lost := w.contents(), w.acme.Dir
+	w.acme.Dir = rig.Dir(t)
+	w.acme.Up("restore", filepath.Join(lost, "backups"), "--recovery-key-file", filepath.Join(lost, recoveryFile), "--hub-port", w.hubPort)
+	w.globex.Up()
+	awaitOutput(t, w.acme, "", "sync", "resume", "--all")
+	awaitComment(t, w.own.left, pendingComment)
+	w.work("2", w.own, w.partner)
+	w.checkOnlyAdded(before, pendingComment, "-2")
+}
+
+// The tickets in oldsnow are the copies of an ended sync, and must not pass on to another company by themselves.
+func testFormerCopiesStay(t *testing.T, r release) {
+	w := openTickets(t, r)
+	w.start()
+	w.connect(w.globex, "spare")
+	code := rig.InvitationCode(w.acme.Entente("sync", "invite", "globex", "--name", "new", "--from", "oldsnow:incident", "--template", "mirror", "--yes"))
+	w.globex.Entente("sync", "accept", code, "--from", "spare:OPS", "--yes")
+	spare := sync{left: w.systems["spare"], right: w.former.right}
+	for _, title := range []string{"first", "second"} { // the edits between the two reach Globex before the second, if at all
+		spare.right.Create(title)
+		rig.Until(t, "the copy of "+title, func() bool { return len(spare.left.Tickets()[title]) > 0 })
+		spare.right.Edit(key(spare.right, talk), "description", "after the "+title)
+		w.acme.Entente("sync", "load", "oldsnow", "--wait")
+	}
+	w.globex.Verify()
+	if got := slices.Sorted(maps.Keys(spare.left.Tickets())); !slices.Equal(got, []string{"first", "second"}) {
+		t.Errorf("Globex has got %q, want only the new tickets", got)
+	}
 }
 
 // work lets people on both sides of syncs add comments, a file and a ticket, whose texts end with a hyphen and round. It waits
@@ -188,9 +254,9 @@ func (w *tickets) contents() map[string][]string {
 // mark matches the word that identifies a comment, a file or a new ticket.
 var mark = regexp.MustCompile(`[a-z]+-\d\b`)
 
-// checkOnlyAdded fails unless each system still has its earlier content, and each further line contains one of the given texts,
-// and is no second copy.
-func (w *tickets) checkOnlyAdded(before map[string][]string, texts ...string) {
+// checkOnlyAdded fails unless each system still has its earlier content, and each further line has a mark with one of the
+// given endings, and is no second copy.
+func (w *tickets) checkOnlyAdded(before map[string][]string, endings ...string) {
 	w.t.Helper()
 	after := w.contents()
 	for _, name := range slices.Sorted(maps.Keys(after)) {
@@ -204,8 +270,10 @@ func (w *tickets) checkOnlyAdded(before map[string][]string, texts ...string) {
 		}
 		seen := map[string]bool{}
 		for _, line := range lines {
-			identity := fmt.Sprint(strings.Fields(line)[:4], mark.FindAllString(line, -1))
-			if seen[identity] || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(line, text) }) {
+			marks := mark.FindAllString(line, -1)
+			isExpected := func(ending string) bool { return strings.Contains(strings.Join(marks, " ")+" ", ending+" ") }
+			identity := fmt.Sprint(strings.Fields(line)[:4], marks)
+			if seen[identity] || !slices.ContainsFunc(endings, isExpected) {
 				w.t.Errorf("%s has gained: %s", name, line)
 			}
 			seen[identity] = true

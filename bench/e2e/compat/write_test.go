@@ -171,8 +171,8 @@ func writeTickets(t *testing.T, r release) {
 	must(t, w.acme.Kill())
 
 	systems := rig.Dir(t)
-	for name, system := range w.systems {
-		saveWrites(t, system, filepath.Join(systems, name+".json"))
+	for _, name := range usedSystems {
+		saveWrites(t, w.systems[name], filepath.Join(systems, name+".json"))
 	}
 	r.pack(t, "tickets", map[string]string{"acme": w.acme.Dir, "globex": w.globex.Dir, "systems": systems})
 }
@@ -184,6 +184,13 @@ func startTickets(t *testing.T, r release) *tickets {
 	for _, name := range []string{"jira", "snow", "oldjira", "oldsnow", "desk"} {
 		w.systems[name].KeepWrites()
 		w.connect(w.acme, name)
+	}
+	if r.isV02() { // a user's file has settings that the upgrade must drop
+		w.setConfig(w.acme, "{enabled: false}", "failover")
+		for _, name := range []string{"jira", "oldjira", "desk"} {
+			w.setConfig(w.acme, "2s", "connections", name, "options", "draft_time")
+		}
+		w.acme.Entente("agent", "reload")
 	}
 	w.createSync("own", "jira", "snow")
 	w.createSync("former", "oldjira", "oldsnow")
@@ -218,21 +225,6 @@ func startTickets(t *testing.T, r release) *tickets {
 	awaitInSync(t, w.acme)
 	w.acme.Entente("sync", "remove", "former", "--yes")
 	return w
-}
-
-func (w *tickets) connect(agent *rig.Server, name string) {
-	d := w.systems[name].Jira.Definition
-	agent.Write("password", d.SyncAuth.Secret.Reveal())
-	args := []string{
-		"sync", "connect", name, "--connector", d.Connector, "--url", "http://" + name + hostSuffix, "--secret-file", "password",
-		"--set", "poll=250ms", "--set", "idle_poll=250ms", "--set", "rate=1000", "--set", "ambiguous_wait=5s",
-	}
-	if d.Connector == "jira" {
-		args = append(args, "--set", "options.deployment=datacenter", "--set", "options.search_lag=1s")
-	} else {
-		args = append(args, "--username", d.SyncAuth.Username)
-	}
-	agent.Entente(args...)
 }
 
 func saveWrites(t *testing.T, system *rig.Tracker, path string) {
