@@ -104,7 +104,7 @@ func TestGeneratedBindingsLoad(t *testing.T) {
 			if b == nil {
 				t.Fatal(findings)
 			}
-			if p.Name == "ticket" && !b.HidesRequester() {
+			if p.Name == "ticket" && !binding.HidesRequester(b) {
 				t.Errorf("%s shares the requester", path)
 			}
 		}
