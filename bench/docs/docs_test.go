@@ -41,6 +41,7 @@ var testedPages = map[string]string{
 	"docs/manual/12-inbox.md":               "bench/docs/tutorials: TestQuickstart",
 	"docs/manual/20-configuration-files.md": "bench/docs/operate: TestWriteABinding",
 
+	"docs/compatibility.md":       "bench/e2e/compat: TestMoveFromRefusedData",
 	"docs/quickstart.md":          "bench/docs/tutorials: TestQuickstart; bench/browser/quickstart.test.mjs",
 	"docs/connectors/external.md": "bench/docs/tutorials: TestExternalConnector",
 	"docs/operate/install.md":     "bench/deploy/guest runs the setup under systemd; bench/deploy/release and bench/deploy/compose do the equivalent of the rest",

@@ -41,7 +41,7 @@ func shortenings() []shortening {
 		// This keeps the size of a release. A smaller one adds a level, whose old versions come and go every 20 minutes.
 		{"agent/store/badger.go", "baseLevelBytes", "levelZeroTables * memTableBytes", "160 << 20"},
 		{"hub/store/database.go", "levelZeroTables", "[...]int{8, 7, 9, 11, 13, 5, 17}", "[...]int{1}"},
-		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
+		{"hub/store/store.go", "defaultMemTableBytes", "16 << 20", "512 << 10"},
 		// A release prunes its log of batches less often than a window lasts, by when it has grown by half.
 		{"agent/store/localfeed/log.go", "usage.garbage", "max(garbageBytesMin, current/2)", "max(16<<10, current/20)"},
 

@@ -174,7 +174,7 @@ func TestEditArrivesThroughTheListener(t *testing.T) {
 	for _, want := range []string{
 		`entente_agent_webhook_deliveries_total{connection="jira",result="accepted"} 2`,
 		`entente_agent_webhook_deliveries_total{connection="jira",result="signature"} 1`,
-		`entente_agent_webhook_registered{system="tracker"} 1`,
+		`entente_agent_webhook_registered{pact="tickets",system="tracker"} 1`,
 		`entente_agent_connection_auth_failed{connection="jira"} 0`,
 	} {
 		if !strings.Contains(scrape.Body.String(), want+"\n") {

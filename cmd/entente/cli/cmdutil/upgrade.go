@@ -18,6 +18,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/migrate"
 )
 
+const codeUpgrade = "data.upgrade"
+
 // Upgrade converts the data directories that an earlier version has written, before a server opens them. report receives its
 // progress, which also keeps systemd waiting for the start.
 func Upgrade(ctx context.Context, report func(string), dataDirs ...configfile.DataDir) error {
@@ -40,12 +42,12 @@ func Upgrade(ctx context.Context, report func(string), dataDirs ...configfile.Da
 	if err == nil || errors.Is(err, configfile.ErrInvalid) || errors.Is(err, context.Canceled) {
 		return err
 	}
-	return render.EnvironmentError(fmt.Errorf("data.upgrade: %w; no data is lost; %s", err, adviseOnUpgrade(err)))
+	return render.EnvironmentError(fmt.Errorf("%s: %w; no data is lost; %s", codeUpgrade, err, adviseOnUpgrade(err)))
 }
 
 // UpgradeInLog is Upgrade for a server whose output is its log.
 func UpgradeInLog(ctx context.Context, log *slog.Logger, dir configfile.DataDir) error {
-	return Upgrade(ctx, func(text string) { log.Warn(text) }, dir)
+	return Upgrade(ctx, func(text string) { log.Warn("upgrade of the data directory", "step", text) }, dir)
 }
 
 func adviseOnUpgrade(err error) string {
