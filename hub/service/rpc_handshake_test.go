@@ -45,7 +45,7 @@ func (incarnations) AsOf(wire.AsOfQuery, int) (wire.AsOfPage, error) {
 // The handshake response stays small, however often an agent has restarted.
 func TestHandshakeReportsNewestIncarnations(t *testing.T) {
 	for n, oldest := range map[incarnations]uint64{3: 1, wire.MaxReportedAuthors: 1, wire.MaxReportedAuthors + 5: 6} {
-		got := New(Config{State: n}).pactState(identity.Agent{Site: "acme", Name: "main"}, &wire.HandshakeRequest{}, "tickets").Authors
+		got := New(Config{State: n}).pactState(identity.Agent{Site: "acme", Name: "main"}, &wire.HandshakeRequest{Protocol: wire.Protocol}, "tickets").Authors
 		if len(got) != min(int(n), wire.MaxReportedAuthors) || got[0].Author.Incarnation != oldest || got[len(got)-1].Author.Incarnation != uint64(n) {
 			t.Errorf("%d incarnations: got %d, starting at %d", n, len(got), got[0].Author.Incarnation)
 		}
