@@ -7,7 +7,7 @@ const (
 	CodeEngineStalled       = "agent.stalled"
 	CodeNotResponding       = "agent.not_responding" // reported by the caller
 	CodeHubDisconnected     = "agent.hub_unreachable"
-	CodeHubOutdated = "agent.hub_outdated"
+	CodeHubOutdated         = "agent.hub_outdated"
 	CodeHubSilent           = "agent.hub_silent"
 	CodeCertificateExpiring = "agent.certificate_expiring"
 	CodeCertificateExpired  = "agent.certificate_expired"
@@ -26,7 +26,7 @@ const (
 	CodeOverLimit     = "op.over_limit"
 	CodeConflictsOpen = "conflict.open"
 
-	CodePartnerOutdated = "partner.outdated"
+	CodePartnerOutdated   = "partner.outdated"
 	CodePartnerOffline    = "partner.offline"
 	CodePartnerNotSyncing = "partner.not_syncing"
 	CodePartnerPaused     = "partner.paused"

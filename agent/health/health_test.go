@@ -168,8 +168,8 @@ func TestABreakageIsOneProblemWithItsCauseWithinThreeMinutes(t *testing.T) {
 		"expired certificate": {func(a *agent) { a.disconnect("dial: agent.certificate_expired: at noon") }, "critical agent.certificate_expired", "at noon"},
 		"failing renewal":     {func(a *agent) { a.Status.CertificateExpires = timestamppb.New(start.Add(time.Hour)) }, "warning agent.certificate_expiring", "13:00"},
 		"stopped partner":     {func(a *agent) { a.pact.Partners[0].Connected = false }, "warning partner.offline", "globex"},
-		"outdated partner": {func(a *agent) { a.pact.Partners[0].NeededVersion = "0.4" }, "warning partner.outdated", "globex must upgrade Entente to version 0.4"},
-		"outdated hub": {func(a *agent) { a.disconnect("version.newer"); a.hub.Refusal = wire.ReasonVersionNewer }, "critical agent.hub_outdated", "too old"},
+		"outdated partner":    {func(a *agent) { a.pact.Partners[0].NeededVersion = "0.4" }, "warning partner.outdated", "globex must upgrade Entente to version 0.4"},
+		"outdated hub":        {func(a *agent) { a.disconnect("version.newer"); a.hub.Refusal = wire.ReasonVersionNewer }, "critical agent.hub_outdated", "too old"},
 		"broken partner":      {func(a *agent) { a.pact.Partners[0].Syncing = false }, "warning partner.not_syncing", "globex"},
 		"unmapped value": {func(a *agent) {
 			a.Holds = []health.Holds{{System: "desk", Code: "value.unmapped", Field: "priority", Message: "no mapping", Since: start, Alerting: 1000}}

@@ -15,7 +15,7 @@ import (
 type Write struct {
 	Time              time.Time
 	Method, URL, Body string
-	Host string `json:",omitempty"`
+	Host              string `json:",omitempty"`
 	Header            http.Header
 }
 

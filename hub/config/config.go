@@ -5,8 +5,8 @@
 package config
 
 import (
-	"context"
 	"cmp"
+	"context"
 	"crypto/tls"
 	"log/slog"
 	"net"
@@ -92,7 +92,9 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 func (h *Hub) DataDir() configfile.DataDir {
 	d := recovery.Upgrade(h.Config.Dir)
 	convert := d.Convert
-	d.Convert = func(ctx context.Context, u *migrate.Upgrade) error { return configfile.OtherFormat(h.Document, convert(ctx, u)) }
+	d.Convert = func(ctx context.Context, u *migrate.Upgrade) error {
+		return configfile.OtherFormat(h.Document, convert(ctx, u))
+	}
 	return configfile.DataDir{Directory: d, Doc: h.Document}
 }
 

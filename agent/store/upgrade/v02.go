@@ -42,7 +42,7 @@ func convertV02(ctx context.Context, d data, progress migrate.Progress) error {
 		{'~', repack((*packedV02).intent)},
 		{'^', repack((*packedV02).duplicate)},
 		{'2', repack((*packedV02).earlyWrites)},
-		{'*', func(tx store.Tx, key, _ []byte) error { return tx.Delete(key) }},                  // the hidden scopes
+		{'*', func(tx store.Tx, key, _ []byte) error { return tx.Delete(key) }},               // the hidden scopes
 		{'s', editMessage(func(m *agentv1.SystemState) { m.ProtoReflect().SetUnknown(nil) })}, // takeover_millis
 		{'v', editMessage(d.convertBindingVersion)},
 		{linksPrefix, former.convertCopies},

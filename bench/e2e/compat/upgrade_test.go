@@ -203,7 +203,9 @@ func TestDataWithReadersIsRefusedUntouched(t *testing.T) {
 		awaitOutput(t, globex, "", "sync", "list")
 		globex.Entente("sync", "accept", rig.InvitationCode(acme.Entente("sync", "invite", "globex", "--pact", "pact.yaml")), "--yes")
 		awaitOutput(t, hub, "globex", "hub", "pacts", "--json")
-		rig.Until(t, "the pact", func() bool { return len(findInData(acme, "pacts/*.json")) > 0 && strings.Contains(acme.Log(), "took effect") })
+		rig.Until(t, "the pact", func() bool {
+			return len(findInData(acme, "pacts/*.json")) > 0 && strings.Contains(acme.Log(), "took effect")
+		})
 		hub.Entente("hub", "backup", "save", plainBackup, "--plain")
 		for _, s := range []*rig.Server{acme, globex, hub} {
 			must(t, s.Stop(rig.Timeout))

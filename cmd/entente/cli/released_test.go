@@ -33,7 +33,9 @@ var freeze = flag.String("freeze", "", "first write the lists of this new releas
 // facts is a set of lines.
 type facts map[string]bool
 
-func (f facts) add(format string, args ...any) { f[strings.TrimSpace(fmt.Sprintf(format, args...))] = true }
+func (f facts) add(format string, args ...any) {
+	f[strings.TrimSpace(fmt.Sprintf(format, args...))] = true
+}
 
 // freezeAs writes the facts into the directory of a new release, if the flag names one. It replaces no file.
 func (f facts) freezeAs(t *testing.T, name string) {
