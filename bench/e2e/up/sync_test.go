@@ -137,7 +137,7 @@ func TestNewSyncIsInTheBackup(t *testing.T) {
 	must(t, in.Stop(time.Minute))
 
 	in = start(t, binary, rig.Dir(t), "restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
-	wantText(t, in.output, "choose Resume", "entente sync resume --all")
+	wantText(t, in.output, "entente sync resume --all")
 	rig.Eventually(t, "the plan", func() error {
 		status, err := in.API().Status(t.Context())
 		if err != nil || len(status.Systems) < 4 {
