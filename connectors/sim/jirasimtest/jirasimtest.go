@@ -124,9 +124,9 @@ var errata = []contract.Erratum{
 	},
 	{
 		Contains: `response header Content-Type has unexpected value: ""`,
-		Pattern:  regexp.MustCompile(`: response 204|/issueLink: response 20[01]`),
+		Pattern:  regexp.MustCompile(`: response 204|(/issueLink|/properties/\{propertyKey\}): response 20[01]`),
 		Evidence: "fixtures/jira-cloud-defectdojo: an edit and a transition have no response body; " +
-			"the description gives links the same empty schema",
+			"the description gives links and properties the same empty schema",
 	},
 	{
 		Operation: "POST /rest/api/3/issue/{issueIdOrKey}/attachments",
