@@ -197,12 +197,12 @@ func (s *Service) recentSchema(ctx context.Context, system System) cachedSchema 
 }
 
 // lastKnownSchema is like recentSchema for a page that updates itself, and must neither use up the system's quota nor
-// hang with it.
-func (s *Service) lastKnownSchema(ctx context.Context, system System) cachedSchema {
+// hang with it. It waits only if no fields are known.
+func (s *Service) lastKnownSchema(ctx context.Context, system System, wait time.Duration) cachedSchema {
 	if cached := s.cachedSchema(system); cached.schema != nil || s.env.Now().Sub(cached.at) < cacheTime {
 		return cached
 	}
-	return s.loadSchema(ctx, system, briefWait)
+	return s.loadSchema(ctx, system, wait)
 }
 
 var errSlow = errors.New("the system is slow, and has not sent them yet")
@@ -268,8 +268,10 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 		return nil, err
 	}
 	switch {
+	case req.LastKnownFields && req.CurrentFields: // a preview, which needs fields of any age
+		d.useSchema(s.lastKnownSchema(ctx, d.system, fullWait))
 	case req.LastKnownFields:
-		d.useSchema(s.lastKnownSchema(ctx, d.system))
+		d.useSchema(s.lastKnownSchema(ctx, d.system, briefWait))
 	case req.CurrentFields:
 		d.useSchema(s.loadSchema(ctx, d.system, fullWait))
 	default:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // slowSystem takes longer to describe its fields than any request waits.
@@ -57,5 +58,26 @@ func TestUnknownFieldsOfASlowSystemArriveLater(t *testing.T) {
 		if resp := f.edit(nil); len(resp.LocalFields) == 0 || resp.SchemaError != "" {
 			t.Errorf("got the fields %v and the error %q", resp.LocalFields, resp.SchemaError)
 		}
+	})
+}
+
+// lateSystem describes its fields after the brief wait, and before the full one.
+type lateSystem struct{ *fixture }
+
+func (s lateSystem) Discover(ctx context.Context) (connectors.Schema, error) {
+	time.Sleep(2 * briefWait)
+	return s.fixture.Discover(ctx)
+}
+
+// Without the fields, the preview of a new sync would lack the copy's type.
+func TestAFirstPreviewWaitsForTheFields(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.system.Object = lateSystem{f}
+		resp, err := f.EditDraft(t.Context(), &adminv1.EditDraftRequest{System: "desk", LastKnownFields: true, CurrentFields: true})
+		if err != nil || len(resp.LocalFields) == 0 {
+			t.Errorf("got no fields: %v %s", err, resp.GetSchemaError())
+		}
+		time.Sleep(fullWait)
 	})
 }
