@@ -241,6 +241,13 @@ func (a *Agent) Handler(gatherer prometheus.Gatherer) http.Handler {
 // Run syncs until ctx ends, and then returns nil after giving the writes in progress ten
 // seconds to finish. It returns an error if the store fails or its disk is full.
 func (a *Agent) Run(ctx context.Context) error {
+	// A store that has lost rows must not reach a system or the hub. Under a supervisor, the check has passed already.
+	if err := a.store.Verify(ctx); err != nil {
+		return datadir.AddAdvice(&a.config, err)
+	}
+	if !a.store.IsVerified() {
+		return nil // ctx has ended
+	}
 	opened := event.Opened{
 		Recovery: a.config.Recovery.Seed, RecoveryUnused: credentials.IsUnused(a.config.Dir), Reload: a.reload, TakeOver: a.config.TakeOver,
 		Pauses: a.systems.InitialPauses(),
@@ -291,7 +298,6 @@ func (a *Agent) start(opened event.Opened) error {
 	}
 	a.spawn(a.engine.Wait)
 	a.spawn(func(ctx context.Context) error { return datadir.WatchSpace(ctx, &a.config) })
-	a.spawn(a.store.Verify)
 	a.spawn(a.wakeTimer.Run)
 	a.spawn(a.webhooks.Run)
 	a.spawn(a.cleanSpool)

@@ -134,9 +134,9 @@ func TestDamagedStoreWithoutRecoveryKeyFailsToOpen(t *testing.T) {
 	}
 }
 
-// A start verifies only the newest files of the store. Damage in another file is found while the agent runs.
-func TestStoreWithDamageInAnOldFileIsReplacedWithoutARestart(t *testing.T) {
-	t.Parallel()
+// agentWithDamageInAnOldFile returns a closed agent. Open verifies only the newest files of the store. Damage in another file is found by the check that precedes the first step.
+func agentWithDamageInAnOldFile(t *testing.T) Config {
+	t.Helper()
 	c := closedAgent(t)
 	s, err := store.Open(datadir.Store(c.Dir))
 	if err != nil {
@@ -162,7 +162,27 @@ func TestStoreWithDamageInAnOldFileIsReplacedWithoutARestart(t *testing.T) {
 	}
 
 	c.Metrics = prometheus.NewRegistry()
+	return c
+}
+
+func TestAgentTakesNoStepBeforeItsStoreIsChecked(t *testing.T) {
+	t.Parallel()
+	a, err := Open(agentWithDamageInAnOldFile(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = errors.Join(a.Run(t.Context()), a.Close())
+	if steps, _ := a.engine.Progress(); steps != 0 || !errors.Is(err, datadir.ErrDamaged) {
+		t.Errorf("got %v after %d steps", err, steps)
+	}
+}
+
+func TestStoreWithDamageInAnOldFileIsReplacedWithoutARestart(t *testing.T) {
+	t.Parallel()
+	c := agentWithDamageInAnOldFile(t)
 	a := supervise(t, NewSupervisor(SupervisorConfig{Setup: Setup{Config: c}, Pacts: fixedPacts(c.Pacts)}), c.AdminSocket)
-	eventually(t, "the store to be moved aside", func() bool { return len(movedStores(c)) == 1 })
+	if len(movedStores(c)) != 1 {
+		t.Error("the agent has connected to the hub with a damaged store")
+	}
 	a.waitUntilIdle(0)
 }

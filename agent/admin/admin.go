@@ -35,6 +35,9 @@ const (
 // CodeDiskFull is the error code of an agent that is paused because its disk is full.
 const CodeDiskFull = "agent.disk_full"
 
+// CodeStoreChecking is the error code of an agent that does not sync yet, because it is checking its store.
+const CodeStoreChecking = "agent.store_checking"
+
 // ReasonAwaitStart is the Pause.Reason of a system whose setup is not finished. Only
 // SyncChange.start ends such a pause.
 const ReasonAwaitStart = "its setup is not finished"

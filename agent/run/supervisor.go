@@ -329,13 +329,19 @@ func (s *Supervisor) closeStore(ctx context.Context, wait bool) error {
 	return err
 }
 
-// runAgents opens the store if it is closed, and runs one agent after another until ctx ends or one fails.
+// runAgents opens the store if it is closed, checks it, and runs one agent after another until ctx ends or one fails.
 func (s *Supervisor) runAgents(ctx context.Context) (err error) {
 	c := s.agentConfig()
 	if s.db == nil {
 		if s.db, err = datadir.OpenStore(&c); err != nil {
 			return datadir.AddAdvice(&c, err)
 		}
+	}
+	if err := awaitCheck(ctx, s.gate, c.Log, checkPatience, s.db.Verify); err != nil {
+		return datadir.AddAdvice(&c, err)
+	}
+	if !s.db.IsVerified() {
+		return nil // ctx has ended
 	}
 	defer s.metrics.Forget()
 	s.stopAgent = func() error { return nil }

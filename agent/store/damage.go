@@ -60,6 +60,9 @@ func (s *Badger) Verify(ctx context.Context) error {
 	return err
 }
 
+// IsVerified reports whether Verify has succeeded.
+func (s *Badger) IsVerified() bool { return s.verified.Load() }
+
 // HasDamagedFile reports whether a read or Verify has found a corrupt data file, or Verify a lost row. All further reads
 // of the files then return ErrDamaged, and so does the next Open.
 func (s *Badger) HasDamagedFile() bool { return s.unverified.Damage() != nil }

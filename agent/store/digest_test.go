@@ -124,3 +124,18 @@ func TestAddDigest(t *testing.T) {
 	check(t, setAll(s, map[string][]byte{"large": {1}, "new": {2}}))
 	check(t, openStore(t, crashCopy(t, s)).Verify(t.Context()))
 }
+
+// BenchmarkVerify measures the check that precedes syncing, for a million rows of 300 bytes.
+func BenchmarkVerify(b *testing.B) {
+	s := openStore(b, b.TempDir())
+	for batch := range 200 {
+		rows := map[string][]byte{}
+		for i := range 5000 {
+			rows[fmt.Sprintf("%03d-%04d", batch, i)] = make([]byte, 300)
+		}
+		check(b, setAll(s, rows))
+	}
+	for b.Loop() {
+		check(b, s.verifyDigest(b.Context()))
+	}
+}
