@@ -45,7 +45,8 @@ func newEscalation(t *testing.T, o escalationOptions) *escalation {
 		members += ", globex"
 	}
 	p, findings := pactfile.Load("p.yaml", []byte("apiVersion: entente/v1\nkind: Pact\nmetadata: {name: ops, version: 1}\nmembers: ["+members+"]\n"+
-		"record: ticket\nfields: {title: {type: text, required: true}, comments: {type: collection<comment>}, files: {type: collection<attachment>}}"))
+		"record: ticket\nfields: {title: {type: text, required: true}, description: {type: text}, labels: {type: set<text>},\n"+
+		"  comments: {type: collection<comment>}, files: {type: collection<attachment>}}"))
 	if p == nil {
 		t.Fatal(findings)
 	}
@@ -79,7 +80,7 @@ func (e *escalation) addEnd(s *site, name string, o escalationOptions) end {
 		Name: name, Capabilities: &caps, EntryCorrelation: o.entryKeys, ItemRecords: e.paged, Now: func() time.Time { return time.UnixMilli(e.now).UTC() },
 	})
 	b, findings := binding.Load("b.yaml", []byte("apiVersion: entente/v1\nkind: Binding\nmetadata: {name: "+name+"}\npact: ops\n"+
-		"system: {name: "+name+"}\nfields: {title: title, comments: comments, files: attachments}"), s.cfg.Pacts["ops"])
+		"system: {name: "+name+"}\nfields: {title: title, description: description, labels: labels, comments: comments, files: attachments}"), s.cfg.Pacts["ops"])
 	if b == nil {
 		e.t.Fatal(findings)
 	}
@@ -153,7 +154,8 @@ func (e *escalation) wantUnchanged(change func()) {
 		for _, s := range []end{e.desk, e.team} {
 			for _, key := range s.Keys() {
 				rec, _ := s.Get(key)
-				lines = append(lines, fmt.Sprintf("%s %s %q: %q", s.name, key, rec.Fields["title"].AsText(), s.thread(key)))
+				lines = append(lines, fmt.Sprintf("%s %s %q %q %q: %q", s.name, key,
+					rec.Fields["title"].AsText(), rec.Fields["description"].AsText(), model.TextsOf(rec.Fields["labels"]), s.thread(key)))
 			}
 		}
 		return lines

@@ -166,7 +166,7 @@ func TestRestoreKeepsTheUnlinkOfAHandLink(t *testing.T) {
 	eachHandLinks(t, func(h *handLinks) {
 		ticket, issue := h.escalate("printer")
 		h.unlink(h.team, issue)
-		bug := h.newBug("printer")
+		bug := h.newBug("crash")
 		restore := h.backUp()
 		h.link(h.team, h.desk.recordOf(ticket), bug)
 		h.unlink(h.team, bug)

@@ -61,6 +61,9 @@ func (scalar) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	if awaitsClearing(p, f) {
 		return planClearing(p, f)
 	}
+	if keepLostVersion(p, f) {
+		return w, false
+	}
 	if isDerived(p, f) {
 		refreshDerived(p, f)
 	} else if isCurrent(p, f) || !p.Sys.Binding.Receives(f) {

@@ -62,7 +62,6 @@ func TestRestoreAddsNoCommentAndFindsHandLinks(t *testing.T) {
 				return pair{key, e.issue(func(issue day.Ticket) bool { return issue.Fields["title"] == title }).Key}
 			}
 			crash, hang := share("Crash"), share("Hang")
-			must(t, e.desk.System.Edit(t.Context(), hang.ticket, map[string]string{"priority": e.desk.System.Choices()["priority"][0]}))
 			e.talk(crash, "before")
 			e.settle()
 			dir, backups := e.in.Dir, e.backUp()
