@@ -70,6 +70,12 @@ var lostSources = map[string]func(h *handLinks, ticket, issue connectors.Key){
 	},
 }
 
+// endedRecords has what verify reports about the desk, for the lostSources that end the sync of its ticket.
+var endedRecords = map[string][]string{
+	"the original is edited and unlinked": {"missing_record accepted"},
+	"the copy is edited and deleted":      {"record out_of_scope"},
+}
+
 func TestRestoreKeepsValuesWhoseSourceIsGone(t *testing.T) {
 	for name, history := range lostSources {
 		t.Run(name, func(t *testing.T) {
@@ -80,7 +86,7 @@ func TestRestoreKeepsValuesWhoseSourceIsGone(t *testing.T) {
 				restore := h.backUp()
 				history(h, ticket, issue)
 				h.wantUnchanged(restore)
-				h.desk.site.wantVerified()
+				h.desk.site.wantVerified(endedRecords[name]...)
 			}
 		})
 	}
