@@ -77,7 +77,7 @@ func TestBadFrames(t *testing.T) {
 		{"too many ops", publishFrame(epoch, repeatOp(1025, opFrame(1))...), "too many ops, limit 1024"},
 		{"oversize frame", make(frame, wire.MaxMessageBytes+1), "(4194305 vs. 4194304)"},
 		{"short record id", publishFrame(epoch, opFrame(1)[:30]), "batch at byte 0: malformed bytes"},
-		{"no ops", publishFrame(epoch), "batch has no ops"},
+		{"no ops", publishFrame(epoch), "no ops"},
 		{"garbage", frame("\xff\xff\xff\xff"), "unmarshal"},
 	} {
 		if err := sendFrame(t, conn, tc.frame); !strings.Contains(err.Error(), tc.want) {

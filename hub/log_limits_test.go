@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/hubtest"
+	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	clusterv1 "github.com/entente-sync/entente/proto/entente/cluster/v1"
@@ -31,7 +32,7 @@ func TestInvalidMembershipRequestsAreRejected(t *testing.T) {
 	want("software version")(m.Announce(ctx, &clusterv1.AnnounceRequest{
 		Node: "n1", NodeAddress: "localhost:7001", AgentAddress: "localhost:7002", SoftwareVersion: long + long, FeatureVersion: features,
 	}))
-	want("limit of the log format")(m.Announce(adminrpc.WithCaller(ctx, adminrpc.Caller{Name: long}), &clusterv1.AnnounceRequest{
+	want(replica.ErrInvalidCommand.Error())(m.Announce(adminrpc.WithCaller(ctx, adminrpc.Caller{Name: long}), &clusterv1.AnnounceRequest{
 		Node: long, NodeAddress: "localhost:7001", AgentAddress: "localhost:7002", FeatureVersion: features, Empty: true,
 	}))
 	awaitEntry(t, c, "after")

@@ -56,7 +56,7 @@ func awaitRefusal(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) {
 		}
 		return n.FatalError() != nil
 	})
-	if err := n.FatalError(); !errors.Is(err, replica.ErrDirectoryLost) || !strings.Contains(err.Error(), "start the node with a new dir") {
+	if err := n.FatalError(); !errors.Is(err, replica.ErrDirectoryLost) || !strings.Contains(err.Error(), "entente hub backup restore") {
 		t.Fatalf("%s stopped with: %v", n.Name, err)
 	}
 	awaitMembers(t, c, n.Name+" shown as down", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 0 })

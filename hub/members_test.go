@@ -143,7 +143,7 @@ func TestUnsafeRemovalsAreRefused(t *testing.T) {
 		t.Errorf("removing the leader: %v", err)
 	}
 	req := &adminv1.RemoveMemberRequest{Node: others[0].Name}
-	if err := remove(ctx, c.Leader(), req); adminrpc.CodeOf(err) != replica.RefusedTolerance || !strings.Contains(err.Error(), "add a node first") {
+	if err := remove(ctx, c.Leader(), req); adminrpc.CodeOf(err) != replica.RefusedTolerance || !strings.Contains(err.Error(), "cluster.name") {
 		t.Errorf("removing one of three: %v", err)
 	}
 	req.Force = true

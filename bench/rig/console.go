@@ -54,7 +54,7 @@ func CheckConsoleCanEdit(tb testing.TB, client *http.Client, output string, syst
 	console, err := SignIn(client.Transport, output)
 	Must(tb, err)
 	defer console.CloseIdleConnections()
-	pages := map[string]string{"/setup": "Escalate tickets to developers"}
+	pages := map[string]string{"/setup": `class="card job-card"`}
 	for _, system := range systems {
 		pages["/mappings/"+system] = "Review changes"
 	}

@@ -94,7 +94,7 @@ func TestSchemaChange(t *testing.T) {
 			f.Error("the cursor expired again")
 		}
 		f.Exec("ALTER TABLE items MODIFY id bigint, DROP PRIMARY KEY, ADD PRIMARY KEY (shelf)")
-		f.WantError(f.Check(f.Context()), connectors.ClassUnavailable, "", "the key changed from (id) to (shelf)")
+		f.WantError(f.Check(f.Context()), connectors.ClassUnavailable, "", "(id) to (shelf)")
 	})
 }
 

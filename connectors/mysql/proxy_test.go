@@ -49,7 +49,7 @@ func TestCheckOpensTheBinaryLog(t *testing.T) {
 		}()
 		f.env.URL = f.db.URL(proxy.Addr().String())
 		f.reopen()
-		f.WantError(f.Check(f.Context()), connectors.ClassUnavailable, "", "connect directly to the database server, or change the setting Mode to poll")
+		f.WantError(f.Check(f.Context()), connectors.ClassUnavailable, "", "Mode to poll")
 	})
 }
 

@@ -72,7 +72,7 @@ func TestCheckNamesTheFix(t *testing.T) {
 func TestCheckTriesTheStream(t *testing.T) {
 	f := newFixture(t, 15, itemsSchema)
 	f.exec("SELECT pg_create_logical_replication_slot('other_' || n, 'pgoutput') FROM generate_series(1, 100 - (SELECT count(*) FROM pg_replication_slots)) n")
-	f.wantError(f.Check(t.Context()), connectors.ClassUnavailable, "all replication slots are in use")
+	f.wantError(f.Check(t.Context()), connectors.ClassUnavailable, "max_replication_slots")
 	f.dropSlots()
 	must(t, f.Check(t.Context()))
 
@@ -84,7 +84,7 @@ func TestCheckTriesTheStream(t *testing.T) {
 	defer pooler.Close()
 	f.env.URL = f.db.URL(pooler.Addr)
 	f.reopen()
-	f.wantError(f.Check(t.Context()), connectors.ClassUnavailable, "does not pass on logical replication")
+	f.wantError(f.Check(t.Context()), connectors.ClassUnavailable, messageNoStream)
 }
 
 func TestReadOnlyDatabaseFailsTheCheckOfWrites(t *testing.T) {

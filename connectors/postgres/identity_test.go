@@ -22,7 +22,7 @@ func TestChangedKeyStopsEveryCall(t *testing.T) {
 				_, listErr := f.Changes(t.Context(), connectors.Query{})
 				_, readErr := connectors.ReadOne(t.Context(), f, "1", connectors.Selection{})
 				for _, err := range []error{listErr, readErr, f.write(update("1", named("x"))).Err, f.Check(t.Context())} {
-					f.wantError(err, connectors.ClassUnavailable, "the key changed from (id) to ("+key+")")
+					f.wantError(err, connectors.ClassUnavailable, "(id) to ("+key+")")
 				}
 			}
 

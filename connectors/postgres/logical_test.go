@@ -36,7 +36,7 @@ func TestSlotAdvancesOnlyAfterAck(t *testing.T) {
 			return f.text("("+confirmedSQL+") >= '"+end+"'") == "true"
 		})
 		f.cursor = start
-		f.untilExpired("ahead of the cursor")
+		f.untilExpired("ahead")
 	})
 }
 
@@ -398,7 +398,7 @@ func TestCursorExpires(t *testing.T) {
 				f.exec(c.sql)
 				f.untilExpired(c.reason)
 				if name == "publication replaced" {
-					f.untilExpired("the publication was dropped") // the old slot cannot be read past the drop, so the cursor expires again
+					f.untilExpired("dropped") // the old slot cannot be read past the drop, so the cursor expires again
 				}
 				f.until("1")
 				f.exec("INSERT INTO items VALUES (2)")

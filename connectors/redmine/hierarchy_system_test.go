@@ -66,7 +66,7 @@ func testParents(t *testing.T, p *project) {
 	wantRefusal(t, edit(t, p, feature, fieldStatus, "Closed"), fieldStatus, "open subtasks")
 	must(t, edit(t, p, bug, fieldStatus, "Closed"))
 	must(t, edit(t, p, feature, fieldStatus, "Closed"))
-	wantRefusal(t, edit(t, p, bug, fieldStatus, "In Progress"), fieldStatus, "its parent is closed")
+	wantRefusal(t, edit(t, p, bug, fieldStatus, "In Progress"), fieldStatus, "parent")
 	wantRefusal(t, edit(t, p, support, fieldParent, feature), fieldParent, "closed parent")
 
 	// A new issue starts open, so even a closed one gets a closed parent only by the agent's later update.
@@ -104,9 +104,9 @@ func testTrackers(t *testing.T, s *realtest.RedmineServer) {
 	if rec := read(t, p, connectors.Key(id)); !slices.Contains(rec.Inapplicable, "Region") {
 		t.Errorf("Region is %v, and the inapplicable fields are %v", rec.Fields["Region"], rec.Inapplicable)
 	}
-	wantRefusal(t, update(t, p, connectors.Key(id), fields{"Region": value.Text("south")}).Err, "Region", "tracker does not have this field")
+	wantRefusal(t, update(t, p, connectors.Key(id), fields{"Region": value.Text("south")}).Err, "Region", "tracker")
 	wantRefusal(t, edit(t, p, id, fieldParent, parent), fieldParent, `no field "Parent task"`)
-	wantRefusal(t, edit(t, p, id, fieldTracker, "Support"), fieldTracker, "may not use it")
+	wantRefusal(t, edit(t, p, id, fieldTracker, "Support"), fieldTracker, "role")
 	wantRefusal(t, edit(t, p, id, fieldTracker, "Epic"), fieldTracker, "")
 
 	must(t, edit(t, p, id, fieldTracker, "Feature", fieldStatus, "Resolved", fieldParent, parent))

@@ -82,7 +82,7 @@ func TestRangesOfTwoOwnDatabases(t *testing.T) {
 		return messages(reports[0]), messages(reports[1])
 	}
 	a, b := warnings()
-	if len(a) != 0 || len(b) != 1 || !strings.Contains(b[0], "can collide with those of the other database") {
+	if len(a) != 0 || len(b) != 1 || !strings.Contains(b[0], "tickets.id") {
 		t.Fatalf("with equal sequences, the warnings are %q and %q", a, b)
 	}
 	// Either database may be the one that has moved.

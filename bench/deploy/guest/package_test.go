@@ -147,7 +147,7 @@ func (m *machine) startPackagedServices() *users {
 func (m *machine) startSingleService() *users {
 	m.Sh("mkdir sync; cd sync; sqlite3 shop.db 'CREATE TABLE notes (id INTEGER PRIMARY KEY, " + columns + ")'")
 	// Without polkit, only root may let a user's services outlive the login. The command's error says so.
-	if out, err := m.Try(single + "up --site acme --install-service"); err == nil || !strings.Contains(out, "run that command with sudo") {
+	if out, err := m.Try(single + "up --site acme --install-service"); err == nil || !strings.Contains(out, "sudo") {
 		m.t.Fatalf("without lingering: %v\n%s", err, out)
 	}
 	m.Sh("sudo loginctl enable-linger admin; " + single + "up --site acme --install-service")

@@ -122,7 +122,7 @@ func TestPodIsRestoredFromTheClaimOfBackups(t *testing.T) {
 	// Kubernetes starts the pod on a new volume before anybody has noticed the loss.
 	pod.configure(renderForConsole(t, claim), nil)
 	out, _ := pod.try(pod.container.Args...)
-	wantText(t, out, "has the backups of an earlier setup")
+	wantText(t, out, "backups", "entente restore")
 
 	pod.configure(renderForConsole(t, claim, "backups.restoreWithSecret=recovery"), secrets)
 	pod.start()

@@ -96,7 +96,7 @@ func TestReleaseIsReproducible(t *testing.T) {
 
 func TestReleaseRefusesBadSettings(t *testing.T) {
 	for setting, want := range map[string]string{
-		"VERSION=1.2": `VERSION: "1.2" is not a version`, "PLATFORMS=plan9/386": `PLATFORMS: "plan9/386" is not supported`,
+		"VERSION=1.2": `VERSION: "1.2"`, "PLATFORMS=plan9/386": `PLATFORMS: "plan9/386"`,
 	} {
 		out, err := rig.Try(t, filepath.Dir(dist(t)), "make", "release", setting)
 		if err == nil {

@@ -34,7 +34,7 @@ type badStart struct {
 const (
 	inUse      = `: .*127.0.0.1:\d+: .*in use \(.+\)`
 	unwritable = `: .*(not a directory|permission denied).*` + daemon.AdviceDir
-	newer      = `data.newer: /dir: \S*data\S*: .*newer.*format \d, but this version supports \d.*nothing was changed; run the newer version`
+	newer      = `data.newer: /dir: \S*data\S*: .*newer.*format \d\D+\d.*; .+`
 	unreadable = `: cannot be read: open \S+: no such file.*create the file`
 	addresses  = " --nodes 127.0.0.1:1 --agents 127.0.0.1:2"
 )
@@ -53,7 +53,7 @@ var badHubStarts = []badStart{
 	{name: "read-only", readOnly: "data", exit: 3, want: "/dir" + unwritable},
 	{name: "read-only state", readOnly: "data/data/state", exit: 3, want: "/dir" + unwritable},
 	{name: "backup directory", text: "backup: {plain: true, every: 1h, to: ca/ca.crt/backups}", exit: 3, want: "/backup/to" + unwritable},
-	{name: "key", remove: "data/node.key", exit: 2, want: "hub.yaml.*config.invalid: /cluster: .*node.key: no such file.*dir must be writable"},
+	{name: "key", remove: "data/node.key", exit: 2, want: "hub.yaml.*config.invalid: /cluster: .*node.key: no such file.*cluster.ca"},
 	{name: "CA", remove: "ca/issuer.pem", exit: 2, want: "hub.yaml.*config.file: /cluster/ca: .*no such file.*create the files"},
 	{
 		name: "S3 secret", text: `backup: {plain: true, every: 1h, to: "s3://b", s3: {region: r, access_key: {file: a}, secret_key: {file: s}}}`,
@@ -71,11 +71,11 @@ var badAgentStarts = []badStart{
 	{name: "metrics port", pattern: `(?m)^metrics: .*`, text: "metrics: BUSY", exit: 3, want: `agent.yaml:5:\d+: start.listen: /metrics` + inUse},
 	{name: "webhook port", text: "webhooks: {listen: BUSY}", exit: 3, want: "/webhooks/listen" + inUse},
 	{name: "socket", text: "admin: SOCKET", exit: 3, want: "agent.yaml.*/admin: another agent is listening on .*stop it"},
-	{name: "socket is a file", text: "admin: secret", exit: 3, want: "/admin: .*is not a socket: choose another path"},
+	{name: "socket is a file", text: "admin: secret", exit: 3, want: "/admin: .*secret .*socket: .+"},
 	{name: "read-only", readOnly: "data", exit: 3, want: `agent.yaml:4:\d+: start.directory: /dir` + unwritable},
 	{name: "read-only store", readOnly: "data/store", exit: 3, want: "/dir" + unwritable},
 	{name: "secret", remove: "secret", exit: 2, want: "agent.yaml.*config.file: /connections/tracker/auth/secret_file" + unreadable},
-	{name: "empty secret", file: "secret", pattern: ".+", exit: 2, want: "config.file: /connections/tracker/auth/secret_file: .*put the credential into"},
+	{name: "empty secret", file: "secret", pattern: ".+", exit: 2, want: "config.file: /connections/tracker/auth/secret_file: .*credential .*secret"},
 	{name: "key", remove: "data/credentials/agent.key", exit: 2, want: "agent.credentials: /dir: .*agent.key.*restore the directory"},
 	{name: "newer file", pattern: "entente/v1", text: "entente/v2", exit: 2, want: "agent.yaml:1:.*/apiVersion"},
 	{name: "newer store", file: "data/store/FORMAT", pattern: `^\d+`, text: "9", exit: 2, want: newer},

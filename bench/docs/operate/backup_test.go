@@ -96,7 +96,7 @@ func TestBackupPage(t *testing.T) {
 			registers = h.registers(h.awaitEqualDigests())
 			h.kill("n2", "n3")
 			h.wipe("n2", "n3")
-			n1.Await("entente hub members", "no leader, so writes are rejected")
+			n1.Await("entente hub members", "entente hub recover")
 		},
 		"n1 stops": func() {
 			n1.Process("hub run").Stop()

@@ -111,7 +111,7 @@ func TestPairWithAPartner(t *testing.T) {
 
 // keys returns the IDs of the keys with which a site encrypts.
 func keys(site *page.Terminal) (ids []string) {
-	for _, m := range regexp.MustCompile(`encrypts values with key (\S+),`).FindAllStringSubmatch(site.Run("entente sync show -o wide"), -1) {
+	for _, m := range regexp.MustCompile(`encrypts .*key (\S+),`).FindAllStringSubmatch(site.Run("entente sync show -o wide"), -1) {
 		ids = append(ids, m[1])
 	}
 	return ids

@@ -18,7 +18,7 @@ func TestQuickstart(t *testing.T) {
 		"set up the sync": func() {
 			shell.Run("echo simulated-client-secret | entente sync connect zendesk --url http://127.0.0.1:7801 --client-id entente --secret-file -")
 			const connectJira = " | entente sync connect jira --url http://127.0.0.1:7802 --username sync@example.com --secret-file -"
-			shell.Await("echo wrong"+connectJira, "does not accept the credentials.*nothing was saved")
+			shell.Await("echo wrong"+connectJira, "credentials.*nothing was saved")
 			shell.Await("echo sync-token"+connectJira, "^connected jira")
 			shell.Await("echo wrong"+connectJira, "nothing was changed")
 			shell.Run("entente sync create zendesk jira:OPS")

@@ -100,7 +100,7 @@ func checkOperatorCommands(t *testing.T, sales *page.Terminal, salesforce page.S
 	sales.Write("contact.yaml", document)
 	sales.Run("entente sync apply contact.yaml --yes")
 	sales.Await("entente status --details", "yes .* crm@2")
-	sales.Await("entente record merge Engines countess@example.com", "type company cannot be merged with one of type contact")
+	sales.Await("entente record merge Engines countess@example.com", "admin.invalid: .*type company .*type contact")
 	confirm("entente record merge Engines " + duplicate.Key)
 	sales.Await("entente inbox --all --kind change,approval -o wide", "salesforce-crm-company +record.merged")
 }

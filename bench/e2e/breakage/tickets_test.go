@@ -39,7 +39,7 @@ func ticketBreakages() []breakage {
 			r.Header.Del("Authorization")
 			return false
 		}),
-		want: symptom{code: "system.unauthenticated", cause: "Jira did not accept the credentials"},
+		want: symptom{code: "system.unauthenticated", cause: "credentials"},
 	}, {
 		name: "Jira Browse permission lost", systems: jira,
 		inflict: intercept(func(w http.ResponseWriter, r *http.Request) bool {

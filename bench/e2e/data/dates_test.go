@@ -24,7 +24,7 @@ func TestMySQLDates(t *testing.T) {
 			if kind == mysql {
 				a.awaitRow("t WHERE v = 'new' AND year(changed) > 2020 AND edited IS NOT NULL")
 			} else {
-				wantText(t, output, "t.changed, t.edited: this database has no ON UPDATE")
+				wantText(t, output, "t.changed, t.edited: ", "ON UPDATE CURRENT_TIMESTAMP")
 			}
 			a.agent.CheckInSync()
 		})

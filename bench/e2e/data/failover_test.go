@@ -11,11 +11,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 )
 
@@ -350,7 +352,7 @@ func TestIDsThatAFailoverUsesTwiceKeepBothRows(t *testing.T) {
 			f.t.Fatal("the server has used no id twice")
 		}
 		f.a.agent.Up()
-		f.a.awaitOutput(fmt.Sprint(len(reused), " stopped changes: this id was used twice"), 1, "status", "--details")
+		f.a.awaitReusedIDs(len(reused))
 		f.a.awaitOrders(50-len(reused), "here = 'before'")
 		f.a.awaitOrders(50, "here = 'after'")
 		f.b.awaitOrders(50, "here = 'before'")
@@ -359,6 +361,20 @@ func TestIDsThatAFailoverUsesTwiceKeepBothRows(t *testing.T) {
 		f.a.exec("UPDATE orders SET id = " + newID + " WHERE id IN (" + strings.Join(reused, ", ") + ")")
 		f.awaitCounts(map[string]int{"here = 'before'": 50, "here = 'after'": 50})
 		f.wantInSync()
+	})
+}
+
+// awaitReusedIDs waits until n rows are held because their ids were used twice. Only that kind of collision names TRUNCATE as a cause.
+func (s *site) awaitReusedIDs(n int) {
+	s.t.Helper()
+	s.await("the holds of reused ids", strconv.Itoa(n), func() string {
+		held := 0
+		for _, p := range s.status().Problems {
+			if p.Code == model.CodeKeyCollision && strings.Contains(p.Detail, "TRUNCATE") {
+				held += int(p.Count)
+			}
+		}
+		return strconv.Itoa(held)
 	})
 }
 

@@ -178,7 +178,7 @@ func TestRestoreFromDump(t *testing.T) {
 		latest := b.contents(tables, false)
 		a.restore(path)
 		a.awaitBrakes("author restored 3", "post restored 5")
-		if status := a.report("status", "--details"); strings.Count(status, "they wait for your decision")+strings.Count(status, "went back in time, and lacks") != 1 {
+		if status := a.report("status", "--details"); strings.Count(status, "(brake.restored") != 1 {
 			t.Errorf("the status does not name the command once:\n%s", status)
 		}
 		b.wantContents("before the decision", tables, latest)

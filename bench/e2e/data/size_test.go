@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -67,7 +68,7 @@ func TestTablesThatExceedTheQuota(t *testing.T) {
 		a.insertRows("t", rows, "%[1]d, 'name %[1]d', 'a note of some length'")
 		a.setQuota("1048576")
 		createSync(a, b, a.name, b.name, "--no-start")
-		wantText(t, a.report("sync", "create", a.name, b.name, "--no-start"), "The first load of about 1,500 rows takes less than a minute")
+		wantText(t, a.report("sync", "create", a.name, b.name, "--no-start"), strings.Split(admin.DescribeEstimate(&adminv1.LoadEstimate{Rows: rows}), ", ")[0])
 
 		const limit = "the hub's limits.site_stored_bytes of 1048576 (1.0 MB)"
 		a.await("the limit", "true", func() string { // the hub tells the limit with the feed
@@ -99,8 +100,8 @@ func TestTablesThatExceedTheQuota(t *testing.T) {
 }
 
 var (
-	estimatedRows = regexp.MustCompile(`first load of about ([\d,]+) rows`)
-	loadProgress  = regexp.MustCompile(`the first load has copied [\d,]+ of about \d{3},\d{3} rows \(\d+%\), .* left`)
+	estimatedRows = regexp.MustCompile(`about ([\d,]+) rows takes`)
+	loadProgress  = regexp.MustCompile(`[\d,]+ of about \d{3},\d{3} rows \(\d+%\), .* left.*` + admin.CodeFirstLoad)
 )
 
 // A table that was just filled has no statistics, and is too large to be counted.
@@ -225,10 +226,10 @@ func testBalancesAddUp(t *testing.T, a, b *site, balance balanceType, restored b
 		createAccounts(b, balance)
 	}
 	output, _ := a.agent.Try("sync", "create", a.name, b.name, "--counter", "accounts.rate")
-	wantText(t, output, "--counter: accounts.rate cannot add up, because its type double", "is not a decimal with a fixed number of places")
+	wantText(t, output, "--counter: accounts.rate cannot add up, because its type double", "numeric(12,2)")
 	if b.kind == sqlite {
 		output, _ = a.agent.Try("sync", "create", a.name, b.name, "--counter", "accounts.fee")
-		wantText(t, output, "--counter: accounts.fee cannot add up, because SQLite calculates with decimals as floats")
+		wantText(t, output, "--counter: accounts.fee cannot add up", "SQLite", "floats")
 	}
 	createSync(a, b, a.name, b.name, "--counter", "accounts.balance")
 	a.awaitLinked(2 * accounts)
@@ -269,7 +270,7 @@ func TestConflictsBetweenDatabasesAreAWarning(t *testing.T) {
 		}
 		a.await("verify", "4 true", func() string {
 			v := a.agent.Verify()
-			return fmt.Sprint(v.ExitCode, " ", strings.HasPrefix(v.Summary, "100 rows in sync. But a write was replaced in "))
+			return fmt.Sprint(v.ExitCode, " ", v.OpenConflicts > 0 && strings.HasPrefix(v.Summary, "100 rows in sync. "+display.DescribeTableConflicts(uint32(v.OpenConflicts))))
 		})
 	})
 }

@@ -25,7 +25,7 @@ func forEachOrderTable(t *testing.T, f func(f *failover, truncate string)) {
 func TestNewRowAfterTruncateOverwritesNoOldRow(t *testing.T) {
 	forEachOrderTable(t, func(f *failover, truncate string) {
 		f.a.exec(truncate + insertOrders(1, "new"))
-		f.a.awaitOutput("this id was used twice", 1, "status", "--details")
+		f.a.awaitReusedIDs(1)
 		f.a.awaitOutput("29 rows were deleted", 1, "inbox", "--kind=approval")
 		f.b.awaitOrders(30, "here = 'first'")
 		f.a.entente("inbox", "resolve", "brake.delete_out", "reject")

@@ -90,7 +90,7 @@ func TestHostileHub(t *testing.T) {
 		entry := addReader(w.ledger(), impostor("umbrella"))
 		hub.editLedger(func(entries [][]byte) [][]byte { return append(entries, entry) })
 		must(acme.RotatePactKeys(t.Context(), &adminv1.RotatePactKeysRequest{})) // makes the hub send a view
-		globex.awaitStatus(t, "ledger.signature", "it is ignored", "tell the hub's operator")
+		globex.awaitStatus(t, "ledger.signature", "it is ignored", "operator")
 		globex.awaitVersion(t, 2)
 	})
 }

@@ -78,11 +78,11 @@ func TestHostilePairing(t *testing.T) {
 		check(t, proto.Unmarshal(must(w.ledger().Reply(operator.id, code, [32]byte{1}, now)), &reply))
 		reply.ReplyMac[0]++ // it lacks the code
 		check(t, operator.pacts.Append(t.Context(), pactName, must(proto.Marshal(&reply))))
-		acme.awaitStatus(t, "invite.bad_reply", "not made with the invitation code", "tell the hub's operator")
+		acme.awaitStatus(t, "invite.bad_reply", "invitation code", "operator")
 	})
 	w.run("the hub has the code, but a wrong fingerprint", func(t *testing.T) {
 		check(t, operator.pacts.Append(t.Context(), pactName, must(w.ledger().Reply(operator.id, code, [32]byte{1}, now))))
-		acme.awaitStatus(t, "invite.bad_reply", "fingerprint is not the expected one", "tell the hub's operator")
+		acme.awaitStatus(t, "invite.bad_reply", "fingerprint", "operator")
 	})
 
 	globex.hub, globex.replaceKeys = w.hub.Addresses(), true

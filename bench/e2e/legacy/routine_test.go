@@ -65,7 +65,7 @@ func TestRoutineWork(t *testing.T) {
 	globex.Run("entente config init --from mysql --pact shop")
 
 	sql(acme, "INSERT INTO sale (sku, n) VALUES ('A', 1)")
-	globex.Await("entente status --details", `nothing is written to table sale, because its triggers \(sell\)`)
+	globex.Await("entente status --details", `table sale\b.*triggers \(sell\)`)
 	globex.Run(prepareGlobex)
 	for n := 2; n <= 10; n++ {
 		await("SELECT count(*), (SELECT qty FROM stock) FROM sale", fmt.Sprint(n-1, " ", 101-n))

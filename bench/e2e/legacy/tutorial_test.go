@@ -26,7 +26,7 @@ func TestShareDatabaseGuide(t *testing.T) {
 	}
 	// A habit after a restore makes Acme continue among Globex's ids.
 	p.Terminal("acme").Await(`psql shop -c "SELECT setval('customers_id_seq', max(id)) FROM customers" && entente doctor`,
-		"the ids of customers.id can collide with those of another side")
+		"customers.id .*collide")
 }
 
 func TestLegacyDatabaseTutorial(t *testing.T) {

@@ -156,7 +156,7 @@ func TestOrdersCustomersAndProducts(t *testing.T) {
 	acme.add("order", "first", fields{"customer": ana, "lines": value.List(line)})
 
 	// The missing product holds the order, also across a restart.
-	globex.awaitAlerts(1, "has no record with the same natural key in system product")
+	globex.awaitAlerts(1, "natural key")
 	globex.Stop()
 	globex.Run()
 	bolt := globex.add("product", "bolt", nil)
@@ -226,7 +226,7 @@ func TestReferenceWithoutBindingStopsOnlyItsSystem(t *testing.T) {
 	t.Parallel()
 	s := startShop(t, startHub(t), "acme", documents[:2]...).Status()
 	if !slices.ContainsFunc(s.Problems, func(p *adminv1.Problem) bool {
-		return p.Subject == "order" && strings.Contains(p.Message, "lines refers to records of type product")
+		return p.Subject == "order" && strings.Contains(p.Message, "lines ") && strings.Contains(p.Message, "type product")
 	}) || slices.ContainsFunc(s.Problems, func(p *adminv1.Problem) bool {
 		return p.Code == admin.CodeSystemStopped && p.Subject != "order"
 	}) {

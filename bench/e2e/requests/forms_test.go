@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/crdt/value"
@@ -247,12 +248,12 @@ func helpDeskForms(f *forms) {
 		f.globex.awaitValue(f.globex.await("Toner leaks").Key, "issuetype", value.Text("Bug"))
 	}, f.extra("type"))
 	f.request(16, func() {
-		desk.edit("Title").save("Propose: Put the number in front")
+		desk.edit("Title").save("Propose: " + mapping.KeyLabel("numbered"))
 		f.accept()
 		f.globex.await("] Printer jams")
 	}, f.inPact("numbered-title-pact"), f.inBinding(f.acme, "numbered-title"))
-	f.request(11, func() { desk.edit("Comments").check("Also send internal entries").save("Save") }, f.inBinding(f.acme, "send-notes"))
-	f.request(12, func() { desk.edit("Comments").pick("Add received entries as", "Public").save("Save") }, f.inBinding(f.acme, "receive-replies"))
+	f.request(11, func() { desk.edit("Comments").check(mapping.KeyLabel("send_internal")).save("Save") }, f.inBinding(f.acme, "send-notes"))
+	f.request(12, func() { desk.edit("Comments").pick(mapping.KeyLabel("receive_as"), "Public").save("Save") }, f.inBinding(f.acme, "receive-replies"))
 	f.request(22, func() {
 		desk.rules("Notes").pick("Add a note", "Status").pick("Note 1: new value", "becomes Done").save("Review changes")
 	}, f.inBinding(f.acme, "note-on-change"))
@@ -273,7 +274,7 @@ func receivingForms(f *forms) {
 	f.open()
 	team, desk := f.left, f.right
 	f.request(10, func() { team.edit("Description").pick("Direction", "Only to Jira").save("Save") }, f.inBinding(f.acme, "one-way-field"))
-	f.request(13, func() { team.edit("Comments").enter("Do not send comments that begin with", "#private").save("Save") }, f.inBinding(f.acme, "filter-comments"))
+	f.request(13, func() { team.edit("Comments").enter(mapping.KeyLabel("skip_tag"), "#private").save("Save") }, f.inBinding(f.acme, "filter-comments"))
 	f.request(14, func() { team.edit("Assignee").enter("Fallback user", "partner-desk@globex.example").save("Save") }, f.inBinding(f.acme, "fallback"))
 	f.request(30, func() { team.edit("Comments").check("Keep mentions live").save("Save") }, f.inBinding(f.acme, "mentions"))
 	if shown := textOf(team.edit("Comments").page) + textOf(desk.edit("Comments").page); strings.Count(shown, "Keep mentions live") != 1 ||
@@ -281,7 +282,7 @@ func receivingForms(f *forms) {
 		f.Errorf("a system is offered what it cannot do: %s", shown)
 	}
 	f.request(29, func() {
-		desk.edit("Comments").save("Propose: Write comments as their authors")
+		desk.edit("Comments").save("Propose: " + mapping.KeyLabel("as_author"))
 		team.await("Review the change", true).follow("Review the change").save("Accept the change")
 	}, f.inPact("author-pact"), f.inBinding(f.globex, "author-binding"))
 	f.request(9, func() {

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/connectors"
@@ -39,7 +40,7 @@ func TestReportIgnoredWrite(t *testing.T) {
 		s.start()
 		key, _ := s.share("Printer jams")
 		s.acme.edit(key, fields{"title": "Toner leaks"})
-		s.globex.awaitHold("kept the old value")
+		s.globex.awaitHold(model.CodeOverridden)
 		s.acme.await("Toner leaks")
 		s.acme.edit(key, fields{"title": "Tray is stuck"})
 		s.globex.await("Tray is stuck")

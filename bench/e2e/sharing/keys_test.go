@@ -55,8 +55,8 @@ func TestHostilePartnerCannotReplaceKeysButTheirOwnerCan(t *testing.T) {
 
 	// Nothing in Acme's directory makes new keys.
 	token := w.hub.Token("acme")
-	acme.mustRefuse("need the recovery key", "agent", "init", token, "--rekey")
-	acme.mustRefuse("need the recovery key", "agent", "init", token, "--rekey", "--recovery-key-file", "data/credentials/identity.key")
+	acme.mustRefuse("agent.recovery_key", "agent", "init", token, "--rekey")
+	acme.mustRefuse("agent.recovery_key", "agent", "init", token, "--rekey", "--recovery-key-file", "data/credentials/identity.key")
 
 	w.must(os.RemoveAll(filepath.Join(acme.Dir, "data")))
 	acme.Entente("agent", "init", token, "--rekey", "--recovery-key-file", acme.recoveryKey)
@@ -142,7 +142,7 @@ func TestHostileNamesakeInAnotherPactIsPointedOut(t *testing.T) {
 	fake.Await("/readyz")
 	mustWarn := func(codeOrPact string) {
 		t.Helper()
-		if out := initech.Entente("sync", "accept", codeOrPact, "--dry-run"); !strings.Contains(out, "not those that you know for acme from sync support") {
+		if out := initech.Entente("sync", "accept", codeOrPact, "--dry-run"); !regexp.MustCompile(`keys .*acme/main .* acme .*sync support\b.*fingerprint`).MatchString(out) {
 			t.Errorf("no warning about the keys:\n%s", out)
 		}
 	}

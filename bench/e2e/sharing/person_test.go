@@ -114,7 +114,10 @@ func TestCustomersOrdersAreFound(t *testing.T) {
 			return len(resp.GetRecords()) < 2
 		})
 	})
-	want := []string{"customer: address in email", "order: refers to the person through customer"}
+	want := []string{
+		"customer: " + display.PersonMatches([]*adminv1.PersonMatch{{Kind: adminv1.PersonMatch_KIND_VALUE, Field: "email"}}),
+		"order: " + display.PersonMatches([]*adminv1.PersonMatch{{Kind: adminv1.PersonMatch_KIND_REFERENCE, Field: "customer"}}),
+	}
 	if got := globex.findPerson("ann@example.org"); !slices.Equal(got, want) {
 		t.Errorf("found %q, want %q", got, want)
 	}

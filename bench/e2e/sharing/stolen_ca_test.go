@@ -98,7 +98,7 @@ func TestHostileThiefOfTheIntermediateCAIsLockedOut(t *testing.T) {
 	nodes[2].write(issuerFile, n1.read(issuerFile))
 	globex.start()
 	acme.flush(ticket, globex)
-	if err := asAgent.Renew(t.Context(), credentials.Hub{Addresses: []string{n1.agents}, Dialer: &hubdial.Dialer{}}); err == nil || !strings.Contains(err.Error(), "no record of this key") {
+	if err := asAgent.Renew(t.Context(), credentials.Hub{Addresses: []string{n1.agents}, Dialer: &hubdial.Dialer{}}); err == nil || !strings.Contains(err.Error(), "enroll.not_renewable") || !strings.Contains(err.Error(), "intermediate CA") {
 		t.Errorf("the renewal of a forged certificate: %v", err)
 	}
 	if n1.read("data/node.key") == stolenKey {

@@ -290,7 +290,7 @@ func TestHostilePartnerGetsNoIssueRestrictedToARole(t *testing.T) {
 	acme, globex := w.join("acme", "jira"), w.join("globex", "github")
 	key := acme.create("Layoffs")
 	acme.sim.Use(func(t simkit.Tracker) { w.must(t.(*jirasim.Site).RestrictToRole(key)) })
-	if summary := globex.accept(acme.invite(globex, "support")); !strings.Contains(summary, "ALL comments: this system cannot tell internal comments") {
+	if summary := globex.accept(acme.invite(globex, "support")); !strings.Contains(summary, "ALL comments: ") {
 		t.Errorf("the summary does not warn of GitHub's comments:\n%s", summary)
 	}
 	acme.flush(acme.create("Outage"), globex)

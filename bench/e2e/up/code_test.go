@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/cmd/entente/daemon"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity/agenttoken"
@@ -86,7 +87,7 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 	partner.wantSecret(code)
 
 	// A further code must not let its holder take the place of a site that has joined.
-	wantRefusal(t, binary, rig.Dir(t), "has joined your partner's hub already", inviter.invite("globex", "second"))
+	wantRefusal(t, binary, rig.Dir(t), "entente agent init TOKEN", inviter.invite("globex", "second"))
 
 	// The partner's backup is enough to replace its disk, without a word to the inviter.
 	must(t, partner.Stop(time.Minute))
@@ -119,8 +120,8 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 	partner := start(t, binary, rig.Dir(t))
 	paste := func(code string) string { return partner.post("/setup/code", "code", code) }
 
-	wantText(t, paste(inviter.invite("globex", "other")), "for a company named globex, but yours is named local", "the code in a new, empty directory")
-	wantText(t, paste(inviter.Entente("hub", "token", "create", "--site", "initech", "-f", "hub/hub.yaml")), "and not an invitation code")
+	wantText(t, paste(inviter.invite("globex", "other")), "for a company named globex, but yours is named local", "empty directory")
+	wantText(t, paste(inviter.Entente("hub", "token", "create", "--site", "initech", "-f", "hub/hub.yaml")), "token", "operator")
 	expired := inviter.invite("hooli", "expired", "--ttl", "1s")
 	expiry := time.Now().Add(time.Second)
 	canceled := inviter.invite("local", "canceled")
@@ -147,7 +148,7 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 
 	// The inviter's hub is a further one, to which the partner cannot admit anybody.
 	page := partner.post("/syncs/first/invite", "partner", "umbrella")
-	if wantText(t, page, "a token from the operator"); strings.Contains(page, "entente-agent-") {
+	if wantText(t, page, "token", "operator"); strings.Contains(page, "entente-agent-") {
 		t.Error("the code has a token")
 	}
 
@@ -177,13 +178,13 @@ func TestHubAddress(t *testing.T) {
 	}
 	wantOpen(false)
 	for _, address := range []string{"https://acme.example", "acme.example:0", "0.0.0.0", "a b"} {
-		wantText(t, check(address), "Give a host name or an IP address")
+		wantText(t, check(address), "sync.example.com:443", "IP address")
 	}
 	if other, err := net.Listen("tcp", "127.0.0.2:"+port); err == nil {
-		wantText(t, check("hub.invalid"), "nothing was changed", "Stop the program that uses port "+port)
+		wantText(t, check("hub.invalid"), "nothing was changed", "port "+port)
 		must(t, other.Close())
 	}
-	wantText(t, check("localhost"), "only a partner on this machine")
+	wantText(t, check("localhost"), display.DescribeReach("localhost:"+port))
 	wantOpen(false)
 	wantText(t, check("hub.invalid"), "does not answer at hub.invalid:"+port)
 	wantOpen(true)
@@ -197,7 +198,7 @@ func TestHubAddress(t *testing.T) {
 	port = rig.FreePort(t)
 	in = start(t, binary, dir, "--hub-port", port)
 	wantOpen(true)
-	wantText(t, in.Entente("sync", "invite", "hooli", "--name", "third"), "reach your sync server at hub.invalid:")
-	wantText(t, check(""), "has no public address")
+	wantText(t, in.Entente("sync", "invite", "hooli", "--name", "third"), strings.TrimSuffix(display.DescribeReach("hub.invalid:"), "."))
+	wantText(t, check(""), display.RateReach("", 0, false, nil).Message)
 	wantOpen(false)
 }

@@ -79,7 +79,7 @@ func TestUpNeedsOneGigabyteAndReportsItsHub(t *testing.T) {
 	must(t, err)
 	wantText(t, string(page), filling)
 	details, _ := rig.Try(t, dir, in.binary, "status", "--details")
-	wantText(t, details, "the hub on this machine: ")
+	wantText(t, details, "(hub.disk_")
 }
 
 // TestUpMovesToACluster follows "Grow from one machine" in docs/operate/hub.md.

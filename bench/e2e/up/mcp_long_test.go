@@ -237,7 +237,7 @@ func TestOldRecordIsExplained(t *testing.T) {
 	a := startAssistant(t, in)
 	system, sync := a.find("get_status", "", `"system":"up[^"]*"`), a.find("get_status", "", `"pact":"[^"]*"`)
 	widen := a.find("propose", `"change":{`+sync+`,"bindings":[{`+system+`,"edits":[{"kind":"KIND_MATCH","value":"true"}]}]}`, `\nentente(.*)`)
-	wantText(t, rig.Run(t, t.TempDir(), "sh", "-c", in.binary+widen+" --yes 2>&1"), "older than the sync")
+	wantText(t, rig.Run(t, t.TempDir(), "sh", "-c", in.binary+widen+" --yes 2>&1"), "entente record sync")
 	share := a.find("check_record", fmt.Sprintf(`%s,"record":%q`, system, key), `older than\n.*\nentente(.*)`)
 	rig.Run(t, t.TempDir(), "sh", "-c", in.binary+strings.Replace(share, "RECORD", string(key), 1))
 	awaitTitles(t, team, "Old")

@@ -56,7 +56,7 @@ func TestSetupCountsTheRecords(t *testing.T) {
 	jira.ConnectTo(t, in.Server)
 	zendesk.ConnectTo(t, in.Server)
 	out := in.Entente("sync", "create", "jira:"+jira.Scope["project"], "zendesk", "--template", "mirror", "--label", "public")
-	wantText(t, out, "Syncs 212 of the 240 issues of ", "28 do not have the label public.", "Zendesk has no tickets yet.")
+	wantText(t, out, "Syncs 212 of the 240 issues of ", "28 ", "label public.", "Zendesk has no tickets yet.")
 }
 
 func TestSetupAsksWhichRecordsTwoCRMsShouldSync(t *testing.T) {

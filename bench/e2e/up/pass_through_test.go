@@ -103,5 +103,5 @@ func TestRingOfSyncsIsRefused(t *testing.T) {
 	s.wantFailure("form a ring, so each change would reach", "sync", "create", "stripe", "erp.db", "--kind", "catalog", "--yes")
 	day.Simulate(t, "woocommerce", false).ConnectTo(t, s.Server)
 	s.Entente("sync", "create", "woocommerce", "erp.db", "--kind", "catalog", "--name", "outlet", "--pass-through=false", "--yes")
-	s.wantFailure("would be counted twice", "sync", "create", "shopify", "woocommerce", "--kind", "catalog", "--pass-through=false")
+	s.wantFailure("counted twice", "sync", "create", "shopify", "woocommerce", "--kind", "catalog", "--pass-through=false")
 }

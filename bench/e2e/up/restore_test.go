@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 )
@@ -90,9 +91,9 @@ func TestBackupHasWhatARestoreNeeds(t *testing.T) {
 
 	in := newMachine(t, binary)
 	must(t, os.CopyFS(filepath.Join(in.Dir, "files"), os.DirFS(lost.files)))
-	wantText(t, in.Up(lost.flags...), "https://127.0.0.1", "stays paused until you resume it")
+	wantText(t, in.Up(lost.flags...), "https://127.0.0.1", "entente sync resume --all")
 	in.awaitPauses(4, 4)
-	wantText(t, in.Entente("audit"), "configuration reloaded", "restored from a backup")
+	wantText(t, in.Entente("audit"), "configuration reloaded", admin.ReasonRestored)
 	in.Entente("sync", "resume", "--all")
 	openSQLite(t, filepath.Join(in.Dir, "files", "shop.db")).run("UPDATE customers SET name = 'Anna' WHERE id = 1")
 	openSQLite(t, filepath.Join(in.Dir, "files", "copy.db")).await("1:Zoë:- 2:Anna:gift 3:Anna:late")
@@ -116,13 +117,13 @@ func TestFailedRestoreIsRepeatedAndStaysPaused(t *testing.T) {
 	must(t, err)
 	wantRefusal(t, binary, in.Dir, "start.listen", lost.flags...)
 	must(t, occupied.Close())
-	wantRefusal(t, binary, in.Dir, "restore into this directory is not finished")
+	wantRefusal(t, binary, in.Dir, "entente restore")
 
 	// The next two fail when the agent starts. The last keeps the correction.
 	wantRefusal(t, binary, in.Dir, "console.crt", lost.flags...)
 	wantRefusal(t, binary, in.Dir, "run the same command again", lost.flags...)
 	in.Write("agent.yaml", strings.Replace(in.Read("agent.yaml"), cert, cert+".moved", 1))
-	wantText(t, in.Up(lost.flags...), "stays paused until you resume it", filepath.Join(in.Dir, "files", "shop.db")+" is missing")
+	wantText(t, in.Up(lost.flags...), "entente sync resume --all", filepath.Join(in.Dir, "files", "shop.db")+" is missing")
 
 	// The databases come back only now, so their systems first run in a process without the flags.
 	must(t, in.Kill())

@@ -49,7 +49,7 @@ func TestUpInstallsItselfAsAService(t *testing.T) {
 	files.Dir = home
 	defer entente("agent", "service", "uninstall", "--name", "entente") // after a failure
 
-	wantText(t, entente("up", "--dir", "my sync", "--hub-port", rig.FreePort(t), "--install-service"), "entente-recovery-", "/login?now#", "runs as a service", "(<nil>)")
+	wantText(t, entente("up", "--dir", "my sync", "--hub-port", rig.FreePort(t), "--install-service"), "entente-recovery-", "/login?now#", "entente agent service stop", "(<nil>)")
 	wantText(t, files.Read("calls"), "loginctl enable-linger", "systemctl --user enable entente.service")
 	wantText(t, entente("agent", "service", "status", "--name", "entente"), "is running")
 	wantText(t, entente("up", "--dir", "my sync"), "already running")

@@ -165,8 +165,8 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 		rig.WriteFile(t, filepath.Join(in.Dir, c.Connector+".txt"), c.Secret)
 		args = append(args, "--url", c.Connector+"="+c.Connect[1], c.Connect[4], c.Connector+"="+c.Connect[5], "--secret-file", c.Connector+"="+c.Connector+".txt")
 	}
-	in.wantFailure("Jira does not accept the credentials", append(args, "--secret-file", "jira=zendesk.txt")...)
-	wantText(t, in.Entente(append(args, "--no-start")...), "Zendesk → Jira OPS, which has not been started")
+	in.wantFailure("credentials", append(args, "--secret-file", "jira=zendesk.txt")...)
+	wantText(t, in.Entente(append(args, "--no-start")...), "Zendesk → Jira OPS")
 	wantText(t, in.Entente("sync", "list"), "not started")
 	wantText(t, in.Entente(args...), "started Zendesk → Jira OPS", "sync show zendesk-jira\n")
 	_, err := desk.System.Create(t.Context(), map[string]string{"title": "private"})

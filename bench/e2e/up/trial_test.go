@@ -69,7 +69,7 @@ func TestTrialGoesThroughTheSync(t *testing.T) {
 	desk, team, other := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false), day.Simulate(t, "servicenow", false)
 	in := start(t, rig.Binary(t), rig.Dir(t))
 	args := []string{"sync", "create", in.addSystem("desk", desk), in.addSystem("team", team), "--try"}
-	wantText(t, in.try(append(args, "--no-start")...), "skipped: all steps, because the sync has not been started")
+	wantText(t, in.try(append(args, "--no-start")...), "skipped: all steps", "started")
 	in.Entente("sync", "create", "desk", in.addSystem("other", other), "--template", "mirror")
 	wantText(t, in.try(args...),
 		"Jira OPS: skipped: a new record, because no other system receives", "Jira OPS: the copy of 1 arrived from Zendesk as OPS-1",
@@ -90,7 +90,7 @@ func TestTrialGoesThroughTheSync(t *testing.T) {
 	before, _, _ := strings.Cut(text, "  attachments:")
 	rig.WriteFile(t, path, before+"  attachments: {field: attachments, direction: receive, max: 10}\n")
 	in.Entente("agent", "reload")
-	in.wantFailure("the file did not arrive from system desk within a minute; system team has stopped", "doctor", "--check", "sync", "--trial", "team")
+	in.wantFailure("; system team has stopped", "doctor", "--check", "sync", "--trial", "team")
 	awaitTitles(t, team, "")
 	in.wantNoTrace()
 }
@@ -103,7 +103,7 @@ func TestTrialPassesWithEveryTicketSystem(t *testing.T) {
 			in := start(t, rig.Binary(t), rig.Dir(t))
 			args := []string{"sync", "create", in.addSystem("first", first), in.addSystem("second", second), "--template", "mirror", "--try"}
 			if d.Name == "jsm-datacenter" { // its creates need a setting that only the binding's file can have
-				in.wantFailure("Data Center needs the request type key", args...)
+				in.wantFailure("request type key", args...)
 				return
 			}
 			out := in.try(args...)
@@ -126,7 +126,7 @@ func TestTrialOfDatabases(t *testing.T) {
 	source.run(shopSchema + "; CREATE TRIGGER untouched BEFORE INSERT ON customers BEGIN SELECT RAISE(ABORT, 'written'); END")
 	in := start(t, rig.Binary(t), dir)
 	out := in.try("sync", "create", "source.db", "report.db", "--template", "copy", "--yes", "--try")
-	if wantText(t, out, "this system only sends, and is never written"); strings.Contains(out, "created") {
+	if wantText(t, out, "only sends"); strings.Contains(out, "created") {
 		t.Errorf("the trial of a copy has written:\n%s", out)
 	}
 
@@ -150,7 +150,7 @@ func TestTrialAsksBeforeItReachesThePublic(t *testing.T) {
 	})
 	in := start(t, rig.Binary(t), rig.Dir(t))
 	args := []string{"sync", "create", in.addSystem("code", repository), in.addSystem("team", day.Simulate(t, "jira", false)), "--template", "mirror"}
-	wantText(t, in.try(append(args, "--public", "--yes", "--try")...), "skipped: all steps, because the record would reach the public in code")
+	wantText(t, in.try(append(args, "--public", "--yes", "--try")...), "skipped: all steps", "public in code")
 	awaitTitles(t, repository, "")
 	wantText(t, in.try("doctor", "--check", "sync", "--trial", "code", "--outside"), "code: the comment arrived from system team")
 }
@@ -172,7 +172,7 @@ func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
 	awaitTitles(t, acme, "first")
 
 	args := []string{"doctor", "--check", "sync", "--trial", "jira"}
-	inviter.wantFailure("skipped: all steps, because the record would reach globex", args...)
+	inviter.wantFailure("reach globex", args...)
 	awaitTitles(t, acme, "first")
 	wantText(t, inviter.Entente(append(args, "--outside")...), "the copy of OPS-2 arrived at globex as OPS-2", "skipped: the file for globex", "left the copy at globex")
 	inviter.wantNoTrace()

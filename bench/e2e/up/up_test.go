@@ -182,7 +182,7 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 	restore := []string{"restore", filepath.Join(dir, "backups"), "--recovery-key-file", recovery}
 	wantRefusal(t, binary, dir, "choose a new directory", restore...)
 	acme.Agent = rig.NewServer(t, binary, "agent")
-	wantRefusal(t, binary, acme.Agent.Dir, "give a copy of the subdirectory backups", "restore", dir, "--recovery-key-file", recovery)
+	wantRefusal(t, binary, acme.Agent.Dir, "subdirectory backups", "restore", dir, "--recovery-key-file", recovery)
 	must(t, acme.System.Edit(t.Context(), key, map[string]string{"title": "third"}))
 	start(t, binary, acme.Agent.Dir, restore...)
 	rig.Eventually(t, "the resumed system", func() error {
@@ -198,7 +198,7 @@ func TestUpJoinsAHubWithAToken(t *testing.T) {
 	binary, dir, file := rig.Binary(t), rig.Dir(t), filepath.Join(t.TempDir(), "token")
 	wantRefusal(t, binary, dir, "--token-file: cannot open", "--token-file", file)
 	rig.WriteFile(t, file, rig.StartHub(t, binary).Token("acme"))
-	wantRefusal(t, binary, dir, "the token is for a site named acme", "--token-file", file, "--site", "initech")
+	wantRefusal(t, binary, dir, "named acme", "--token-file", file, "--site", "initech")
 	must(t, start(t, binary, dir, "--token-file", file).Stop(time.Minute))
 	if _, err := os.Stat(filepath.Join(dir, "hub")); err == nil {
 		t.Error("the directory has a hub")

@@ -4,17 +4,23 @@ package up_test
 
 import (
 	"errors"
+	"regexp"
 	"testing"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/cmd/entente/display"
 )
 
 // awaitVerified waits until "entente verify" succeeds, and prints exactly want.
-func (l linked) awaitVerified(want string) {
+func (l linked) awaitVerified(want string, flags ...string) {
 	l.t.Helper()
 	rig.Eventually(l.t, want, func() error {
-		if out, err := l.Try("verify"); err != nil || out != want+"\n" {
+		advice := ""
+		for _, flag := range flags {
+			advice += `.*` + flag + `.*\n`
+		}
+		if out, err := l.Try("verify"); err != nil || !regexp.MustCompile(`^`+regexp.QuoteMeta(want)+`\n`+advice+`$`).MatchString(out) {
 			return errors.Join(err, errors.New(out))
 		}
 		return nil
@@ -31,7 +37,7 @@ func TestEscalatedTicketIsInSync(t *testing.T) {
 	l.await(team, "")
 	l.awaitVerified("1 ticket in sync.")
 	must(t, desk.System.Edit(t.Context(), key, map[string]string{"labels": ""}))
-	l.awaitVerified("0 tickets in sync. 1 more is no longer synced.")
+	l.awaitVerified((&display.Pairs{InSync: map[string]int{"ticket": 0}, Ended: 1}).String())
 }
 
 func TestAssignedIncidentIsInSyncWithAnIssueToDo(t *testing.T) {
@@ -57,7 +63,7 @@ func TestRepairRestoresAnEditedCopy(t *testing.T) {
 	_, err := desk.System.Create(t.Context(), map[string]string{"title": linkedTitle})
 	must(t, err)
 	must(t, team.System.Edit(t.Context(), l.await(team, ""), map[string]string{"title": "Edited", "assignee": team.Contractor}))
-	l.awaitVerified("1 ticket in sync. 1 one-way copy has edits of its own.\nTo give them the values of their originals, add --repair.")
+	l.awaitVerified((&display.Pairs{InSync: map[string]int{"ticket": 1}, Edited: 1}).String(), "--repair")
 	l.Entente("verify", "--repair", "--yes")
 	l.await(team, "")
 	l.awaitVerified("1 ticket in sync.")

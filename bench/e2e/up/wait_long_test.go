@@ -34,7 +34,7 @@ func TestFileThatCannotBeDownloadedBecomesAProblem(t *testing.T) {
 		if err != nil {
 			wantText(t, out, "A file cannot be downloaded from Jira OPS")
 			details, _ := in.Try("status", "--details")
-			wantText(t, details, "1 change waiting", "the file cannot be downloaded from this system: HTTP 500")
+			wantText(t, details, "1 change waiting", "attachment.unavailable", "HTTP 500")
 			return
 		}
 		if time.Since(began) > 11*time.Minute {

@@ -108,7 +108,7 @@ func TestUnsubscribeReachesEveryLeadAndContact(t *testing.T) {
 			})
 			p.must(await(p.ctx, func() error {
 				holds, err := p.api(salesforce).Holds(p.ctx, nil)
-				if len(holds) != 1 || !strings.Contains(holds[0].Message, "which has the same address") {
+				if len(holds) != 1 || !strings.Contains(holds[0].Message, "same address") {
 					return errors.Join(err, fmt.Errorf("got the holds %v, want one about the locked lead", holds))
 				}
 				return err

@@ -90,7 +90,7 @@ func TestTinyproxy(t *testing.T) {
 			{secure.URL, guarded, "", "user and password"},
 			{secure.URL, guarded, "hunter3", "user and password"},
 			{plain.URL, guarded, "", "user and password"},
-			{secure.URL, startTinyproxy(t, "ConnectPort 443"), "", "allows this host and port"},
+			{secure.URL, startTinyproxy(t, "ConnectPort 443"), "", "HTTP 403"},
 		} {
 			_, err := newClient(t, c.target, newFakeClock(), via(c.proxy, c.password)).Do(t.Context(), create)
 			if wantError(t, err, connectors.ClassUnavailable, c.want); strings.Contains(err.Error(), "hunter") {

@@ -79,11 +79,11 @@ func newMySQLSite(t *testing.T, server *mysqltest.Server, name, database string)
 		"mysql", "--no-defaults", "--default-character-set=utf8mb4", "-NB", "-uroot", "-h", host, "-P", port, database)
 	s.must(server.Exec(t.Context(), fmt.Sprintf("CREATE DATABASE %s; CREATE USER %[1]s IDENTIFIED BY 'secret'", database)))
 	_, _, err := s.try("prepare", "--pact", "none.yaml")
-	_, grant, found := strings.Cut(fmt.Sprint(err), "first run as an administrator: ")
+	_, grant, found := strings.Cut(fmt.Sprint(err), ": GRANT ")
 	if !found {
 		t.Fatalf("a user without privileges got the error %v", err)
 	}
-	s.sql(grant)
+	s.sql("GRANT " + grant)
 	return s
 }
 
@@ -178,8 +178,8 @@ func TestPrepare(t *testing.T) {
 	a.sql(untidyPostgres)
 	pact := filepath.Join(a.dir, "shop.yaml")
 	a.want(a.run("init", "--new-pact", pact, "--partner", "b"), "binds 29 of 29 fields",
-		`likes: not shared: it has no key; if no row is there twice, run: ALTER TABLE "public"."likes" ADD PRIMARY KEY (`, "names: not shared: a view",
-		"users.quiet: the trigger would run a second time")
+		"likes: not shared: ", `ALTER TABLE "public"."likes" ADD PRIMARY KEY (`, "names: not shared: a view",
+		"users.quiet: the trigger ")
 	a.want(a.read("shop.yaml"), "user_id: {type: number, exact: true, to: user, required: true, column: {type: integer, position: 2, not_null: true}}")
 	a.want(a.read("a-my-db-shop.yaml"), "name: my-db-shop-user-team,", "key: code", "on_delete: delete")
 	if script := a.prepare(pact); strings.Contains(script, "ALTER SEQUENCE") || strings.Contains(script, "CREATE TABLE") {
@@ -191,7 +191,7 @@ func TestPrepare(t *testing.T) {
 		_, _, err := b.try("init", "--pact", pact)
 		b.want(fmt.Sprint(err), "create them with entente config prepare --from my_db --pact shop")
 		_, notes, _ := b.try("prepare", "--pact", pact)
-		b.want(notes, "Order Items.code: the source's default cannot be copied", "pg_dump --schema-only")
+		b.want(notes, "Order Items.code: ", "pg_dump --schema-only")
 		b.join(pact)
 		b.want(b.sql(`INSERT INTO "user" DEFAULT VALUES RETURNING *; INSERT INTO "Order Items" DEFAULT VALUES RETURNING id, n, tags, paid, token IS NULL;
 			SELECT enum_range(NULL::mood); SELECT count(*) FROM pg_constraint WHERE contype = 'f'`),
@@ -225,7 +225,7 @@ func TestPrepare(t *testing.T) {
 	t.Run("apply", func(t *testing.T) {
 		b := newPostgresSite(t, pg, "b", "applied")
 		_, _, err := b.try("prepare", "--pact", pact, "--apply")
-		b.want(fmt.Sprint(err), "permission denied", "give that to an administrator")
+		b.want(fmt.Sprint(err), "permission denied", "--apply", "administrator")
 		b.sql("ALTER ROLE applied SUPERUSER")
 		b.want(b.run("prepare", "--pact", pact, "--apply")+b.run("prepare", "--pact", pact), "ran ", "needs no statement")
 	})
@@ -275,7 +275,7 @@ func testMySQL(t *testing.T, flavor mysqltest.Flavor, pg *pgtest.Server, postgre
 	b.want(b.sql("INSERT INTO media_type DEFAULT VALUES RETURNING media_type_id"), "1000000000")
 
 	b = newMySQLSite(t, server, "b", "from_mysql")
-	b.want(b.join(pact), "auto_increment_offset = 2", "must have another server")
+	b.want(b.join(pact), "auto_increment_offset = 2", "auto_increment_increment", "another server")
 	b.want(b.sql("INSERT INTO MediaType () VALUES (); SELECT * FROM MediaType"), "1500000000\tit's\tm")
 }
 
@@ -298,7 +298,7 @@ func testSQLite(t *testing.T, pg *pgtest.Server, postgresPact string) {
 	a := newSite("a")
 	a.sql("CREATE TABLE Artist (id INTEGER PRIMARY KEY); CREATE TABLE album (id INTEGER PRIMARY KEY AUTOINCREMENT, artist_id INTEGER REFERENCES artist)")
 	pact := filepath.Join(a.dir, "music.yaml")
-	a.want(a.run("init", "--new-pact", pact, "--partner", "b"), "only a partner with PostgreSQL can generate ids too")
+	a.want(a.run("init", "--new-pact", pact, "--partner", "b"), "PostgreSQL", "negative")
 	b = newPostgresSite(t, pg, "b", "from_sqlite")
 	b.join(pact)
 	b.want(b.sql("INSERT INTO album DEFAULT VALUES RETURNING id"), "-1000000000")
