@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
@@ -179,7 +180,7 @@ func TestPrepare(t *testing.T) {
 	pact := filepath.Join(a.dir, "shop.yaml")
 	a.want(a.run("init", "--new-pact", pact, "--partner", "b"), "binds 29 of 29 fields",
 		"likes: not shared: ", `ALTER TABLE "public"."likes" ADD PRIMARY KEY (`, "names: not shared: a view",
-		"users.quiet: the trigger ")
+		"users.quiet: the trigger "+string(sqlkit.TriggerBlocks))
 	a.want(a.read("shop.yaml"), "user_id: {type: number, exact: true, to: user, required: true, column: {type: integer, position: 2, not_null: true}}")
 	a.want(a.read("a-my-db-shop.yaml"), "name: my-db-shop-user-team,", "key: code", "on_delete: delete")
 	if script := a.prepare(pact); strings.Contains(script, "ALTER SEQUENCE") || strings.Contains(script, "CREATE TABLE") {
