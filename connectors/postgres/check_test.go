@@ -84,7 +84,7 @@ func TestCheckTriesTheStream(t *testing.T) {
 	defer pooler.Close()
 	f.env.URL = f.db.URL(pooler.Addr)
 	f.reopen()
-	f.wantError(f.Check(t.Context()), connectors.ClassUnavailable, messageNoStream)
+	f.wantError(f.Check(t.Context()), connectors.ClassUnavailable, "logical replication")
 }
 
 func TestReadOnlyDatabaseFailsTheCheckOfWrites(t *testing.T) {
