@@ -2,8 +2,17 @@ package core_test
 
 import (
 	"testing"
+	"time"
 
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/operator"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -61,4 +70,130 @@ func TestDeleteThatSawLosingEditIsApplied(t *testing.T) {
 	w.runUntilIdle()
 	globex.wantHoldCodes()
 	globex.wantTitles()
+}
+
+// undelete calls operator.Undelete in a step of its own.
+func (s *site) undelete(system string, id crdt.RecordID) (result effect.CommandResult) {
+	s.w.t.Helper()
+	var effects []effect.Effect
+	s.w.must(s.store.Update(func(tx store.Tx) (err error) {
+		rows := table.BufferOf(tx)
+		t := txn.New(rows, s.cfg, s.clock())
+		if _, err := t.LoadIdentity(); err != nil {
+			return err
+		}
+		if result, err = operator.Undelete(t, t.PactOf(system), id); err != nil {
+			return err
+		}
+		if err := feed.SignOps(t); err != nil {
+			return err
+		}
+		if effects, err = t.Finish(); err != nil {
+			return err
+		}
+		return rows.Flush()
+	}))
+	for _, e := range effects {
+		s.execute(e)
+	}
+	s.step(event.Woken{NowMillis: s.clock()})
+	return result
+}
+
+// idOf returns the shared record of a local key.
+func (s *site) idOf(system string, key connectors.Key) (id crdt.RecordID) {
+	s.view(func(tx store.Tx) (err error) { id, _, err = shadow.ByKey(tx, system, key); return err })
+	return id
+}
+
+// Either side may undelete, however far the other side has got with the delete.
+func TestUndeleteBringsBackARowAndItsParent(t *testing.T) {
+	t.Parallel()
+	rows := []string{"order id=1 name=tea", "line id=1 name=cup order=1", "order id=2 name=kept"}
+	for seed := range uint64(60) {
+		w, acme, globex := newDatabases(t, seed, "order line")
+		acme.put(rows...)
+		w.settle()
+		line := acme.idOf("line", "1/1")
+		acme.remove("line", "1/1")
+		acme.remove("order", "1")
+		for acme.list(); acme.work() || acme.publish(); {
+		}
+		by := acme
+		if w.shuffle(int(seed)); seed%4 == 0 {
+			w.settle()
+			by = globex
+		}
+		if r := by.undelete("line", line); r.Op.IsZero() || r.AlreadyDone {
+			t.Fatalf("seed %d: the result is %+v", seed, r)
+		}
+		w.settle()
+		wantSynced(acme, globex, rows...)
+		// Only a delete that is still under way can make a write arrive out of order, and be repeated.
+		if r := by.undelete("line", line); !r.AlreadyDone || by == globex && acme.refused+globex.refused > 0 {
+			t.Fatalf("seed %d: the second result is %+v; refused writes: %d and %d", seed, r, acme.refused, globex.refused)
+		}
+		globex.put("order id=1 name=coffee")
+		acme.remove("line", "1/1")
+		w.settle()
+		wantSynced(acme, globex, "order id=1 name=coffee", rows[2])
+	}
+}
+
+func TestUndeleteLeavesANewRowWithTheKeyAlone(t *testing.T) {
+	t.Parallel()
+	w, acme, globex := newDatabases(t, 1, "order")
+	acme.put("order id=1 name=old")
+	w.settle()
+	old := acme.idOf("order", "1")
+	acme.remove("order", "1")
+	w.settle()
+	globex.put("order id=1 name=new")
+	w.settle()
+	for id, want := range map[crdt.RecordID]string{old: effect.RefusedAlreadyLinked, {1}: effect.RefusedNoRecord} {
+		if r := acme.undelete("order", id); r.Refusal.Code != want {
+			t.Errorf("the result is %+v, want the refusal %s", r, want)
+		}
+	}
+	w.settle()
+	wantSynced(acme, globex, "order id=1 name=new")
+}
+
+// Such a record is a contact, a product or an event. It gets a new local key in each system.
+func TestUndeleteCreatesARecordWithANaturalKeyAgain(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, a := newDeleteSyncWorld(t)
+	id := acme.recordOf(a)
+	w.must(acme.sys.Delete(a))
+	w.runUntilIdle()
+	globex.wantTitles()
+	acme.undelete("desk", id)
+	w.runUntilIdle()
+	for _, s := range w.sites {
+		s.wantTitles("one")
+		s.wantHoldCodes()
+	}
+	globex.edit(globex.sys.Keys()[0], "title", "two")
+	w.runUntilIdle()
+	acme.wantTitles("two")
+}
+
+func TestUndeleteRestoresAReference(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, parent, _ := newRefWorld(t)
+	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
+	child := acme.sys.Create("jane", textFields("title", "toner", "parent", string(parent)), time.Time{})
+	w.runUntilIdle()
+	id := acme.recordOf(child)
+	w.must(acme.sys.Delete(child))
+	w.must(acme.sys.Delete(parent))
+	w.runUntilIdle()
+	globex.wantTitles()
+	acme.undelete("desk", id)
+	w.runUntilIdle()
+	for _, s := range w.sites {
+		s.wantTitles("printer", "toner")
+		keys := s.sys.Keys()
+		s.wantField(keys[1], "parent", string(keys[0]))
+	}
 }

@@ -24,6 +24,9 @@ func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 	if in := p.OpenWrite(); in != nil && in.Kind == connectors.WriteCreate && !in.MayExist {
 		plan.AdoptCreated(p, in) // the user saw the versions that the create wrote
 	}
+	if recreateIfUndeleted(p.Planner) {
+		return
+	}
 	cleanUpAfterDelete(p.Planner)
 	if p.Shadow.State() != shadow.Synced {
 		return

@@ -391,7 +391,7 @@ func DeleteCommentID(p *plan.Planner, life *crdt.Register) crdt.RecordID {
 // site explains that, and then marks the record as deleted in its shadow. Another site's delete does not count while the record
 // is held because its system was restored from a backup.
 func ConfirmMissing(p *plan.FieldPlanner, fault *model.Fault) bool {
-	if ConfirmOwnDelete(p) {
+	if recreateIfUndeleted(p.Planner) || ConfirmOwnDelete(p) {
 		return true
 	}
 	return fault.Class == connectors.ClassNotFound && fault.MergedInto == "" && p.HoldCode(p.ID) != model.BrakeRestored.Code() && detachIfDeletedElsewhere(p)

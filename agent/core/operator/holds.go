@@ -4,7 +4,7 @@
 // package itself stores nothing in the agent's database.
 //
 // Within agent, it may import store/..., effect, entries, erasure, event, feed, fields, intents, lifecycle, links,
-// model, pipeline, plan, record, scan, txn and waits.
+// model, pipeline, plan, record, refs, scan, txn and waits.
 package operator
 
 import (

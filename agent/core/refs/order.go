@@ -90,6 +90,25 @@ func firstMissingTarget(t *txn.Txn, referrer plan.Place) (*dependency, error) {
 	return uncreatedParent(t, referrer)
 }
 
+// SharedTargets returns the records that the shared record id depends on: the targets of its references, other than those in sets.
+func SharedTargets(t *txn.Txn, system string, id crdt.RecordID) (all []plan.Place, err error) {
+	p := t.PactOf(system)
+	for _, r := range plan.MappedRefs(&t.Env, p, system) {
+		target := plan.TargetSystem(&t.Env, p, system, r.Ref)
+		if r.Ref.Type == pact.TypeRefSet || t.PactOf(target) == nil {
+			continue
+		}
+		ids, err := sharedTargets(t, p, id, r)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range ids {
+			all = append(all, plan.SharedPlace(target, id))
+		}
+	}
+	return all, nil
+}
+
 // sharedTargets returns the records that the reference r of a shared record points to.
 func sharedTargets(t *txn.Txn, p *pact.Pact, id crdt.RecordID, r plan.MappedRef) (ids []crdt.RecordID, err error) {
 	key := plan.RegisterKey(p, id, r.Field.Name)
