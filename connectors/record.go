@@ -162,4 +162,6 @@ type Rollback struct {
 	FirstLost int64
 	// Failover means that another server has taken over, or that the server has begun a new timeline.
 	Failover bool
+	// Replaced means that only the table was truncated or replaced, and that the database still has its mark. Kept is then 0.
+	Replaced bool
 }

@@ -223,12 +223,29 @@ func approveAlways(ctx context.Context, api *API, item *adminv1.InboxItem, req *
 	if err != nil {
 		return nil, err
 	}
-	edit := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_BRAKE, Key: string(model.BrakeChangeOut), Value: "none"}
-	change := &adminv1.SyncChange{Reason: req.Reason, Bindings: []*adminv1.BindingEdit{{System: item.System.Name, Edits: []*adminv1.DraftEdit{edit}}}}
-	if _, err := api.ApplyChange(ctx, change); err != nil {
-		return nil, adminrpc.Refusedf(cmp.Or(adminrpc.CodeOf(err), adminrpc.CodeInvalid), "the edits are approved, but the setting was not saved: %v", err).
-			WithHint("add brakes: {change_out: none} to the rules of %s", item.System.Name)
+	brake := model.BrakeDeleteOut // it also covers a table that was truncated or replaced
+	if item.Code == model.BrakeChangeOut.Code() {
+		brake = model.BrakeChangeOut
 	}
+	change := &adminv1.SyncChange{Reason: req.Reason}
+	for _, system := range item.AlwaysSystems {
+		edit := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_BRAKE, Key: string(brake), Value: "none"}
+		change.Bindings = append(change.Bindings, &adminv1.BindingEdit{System: system, Edits: []*adminv1.DraftEdit{edit}})
+	}
+	if _, err := api.ApplyChange(ctx, change); err != nil {
+		return nil, adminrpc.Refusedf(cmp.Or(adminrpc.CodeOf(err), adminrpc.CodeInvalid), "the changes are approved, but the setting was not saved: %v", err).
+			WithHint("add brakes: {%s: none} to the rules of %s", brake, strings.Join(item.AlwaysSystems, " and "))
+	}
+	if brake != model.BrakeDeleteOut || item.Code != brake.Code() {
+		return resp, nil
+	}
+	// A busy queue may have been stopped again before the setting took effect.
+	approval.Revision = ""
+	late, err := api.ResolveInboxItem(ctx, approval)
+	if err != nil && adminrpc.CodeOf(err) != CodeNoItem {
+		return nil, err
+	}
+	resp.Resolved += late.GetResolved()
 	return resp, nil
 }
 

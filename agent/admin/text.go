@@ -82,7 +82,7 @@ func DescribeBrake(kind string) BrakeText { return brakeTexts[model.BrakeKind(ki
 var brakeTexts = map[model.BrakeKind]BrakeText{
 	model.BrakeDeleteOut: {
 		Changes:   "local deletions",
-		Statement: "The table was emptied, or may have lost rows by accident.",
+		Statement: "The table has lost over half of its rows within an hour, or may have lost rows by accident.",
 	},
 	model.BrakeCreateOut: {
 		Changes: "new local records",

@@ -32,7 +32,7 @@ type file struct {
 	OnAutomation  model.AutomationPolicy `yaml:"on_automation" as:"on_automation" doc:"action when a rule or bot of the system changes a field: share (default) sends it as an edit, local keeps it in this system, revert writes the previous value back"`
 	Intro         bool                   `yaml:"intro" doc:"begin the description of each new copy with a line that names its requester and its original; that line is never synced; default false"`
 	ShareNumber   bool                   `yaml:"share_number" doc:"let the other members see each record's number and URL in this system, and the name of a ticket's requester if comments are sent; entente record link --pairs needs them"`
-	Brakes        yamlfile.Node          `yaml:"brakes" as:"brakes" doc:"hourly limits; changes beyond a limit are held for an operator. A table has no default limits. Unless delete_out is set, it needs approval when it is emptied"`
+	Brakes        yamlfile.Node          `yaml:"brakes" as:"brakes" doc:"hourly limits; changes beyond a limit are held for an operator. A table has no default limits. Unless delete_out is set, it needs approval to lose over half of its rows within an hour. With delete_out: none, it also needs none after it was truncated or replaced"`
 	Fields        yamlfile.Node          `yaml:"fields,required" as:"fields" doc:"one rule per pact field: the name of a local field, or a mapping with these keys"`
 	Tables        yamlfile.Node          `yaml:"tables" as:"tables" doc:"lookup tables and lists, which every expression can read as tables.NAME"`
 	Tests         yamlfile.Node          `yaml:"tests" as:"tests" doc:"test cases for entente config test"`

@@ -278,6 +278,9 @@ func handleWoken(t *txn.Txn, e event.Woken) error {
 		if err := waits.ForgetRetries(t, system); err != nil {
 			return err
 		}
+		if err := waits.ForgetSentDeletes(t, system); err != nil {
+			return err
+		}
 	}
 	if err := feed.ProcessArrivedKeys(t); err != nil {
 		return err

@@ -21,8 +21,7 @@ import (
 // be restored from a backup (handleRestoreChecked). One statement can also empty the table or edit most rows. CompareSample
 // measures that on a random sample of rows, before the changes are listed.
 //
-// A key space is a period in which a table has not reused its keys; TRUNCATE, for example, may begin a new one. A first load
-// shares the rows that a table had when its sync began.
+// A key space is a period in which a table has not reused its keys; TRUNCATE, for example, may begin a new one.
 
 // handleVanished treats rows that are proven absent as listed deletions.
 //
@@ -79,6 +78,11 @@ func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
 	if unread, err := waits.HasUnreadLinked(t, e.System); err != nil || unread {
 		return err
 	}
+	if st.Restore.Replaced { // its new rows are part of the question too
+		if unread, err := waits.HasUnreadUnlinked(t, e.System); err != nil || unread {
+			return err
+		}
+	}
 	return waits.EndComparison(t, e.System)
 }
 
@@ -90,9 +94,6 @@ func CompareSample(tx store.Tx, config *model.Config, nowMillis int64, system st
 	st, err := waits.LoadSystemState(tx, system)
 	if err != nil {
 		return s, err
-	}
-	if p := t.PactOf(system); p != nil {
-		s.SharesKeys = p.PrimaryKey
 	}
 	rollback := plan.Rollback{RestoreCheck: st.Restore}
 	for i, key := range keys {
@@ -174,7 +175,7 @@ func editedFields(b model.Binding, sh *shadow.Record, rec *connectors.Record) []
 }
 
 // addMissing counts a row that was not found, unless the agent already knows about its absence or another side has deleted it
-// too. It also counts the row as Old if it was shared long ago, or else as Preexisting if it came with a first load.
+// too.
 func addMissing(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record) error {
 	if known, err := isKnownMissing(t, system, sh); err != nil || known {
 		return err
@@ -183,18 +184,10 @@ func addMissing(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record) e
 	if err != nil {
 		return err
 	}
-	if !life.IsZero() && plan.IsDeleted(&life) { // another side has deleted it too
-		return nil
+	if life.IsZero() || !plan.IsDeleted(&life) {
+		s.Missing++
 	}
-	if s.Missing++; t.Now-life.Op.Stamp.Millis() >= model.OldRowAge.Milliseconds() {
-		s.Old++
-		return nil
-	}
-	loaded, err := links.CameWithFirstLoad(t, system, &life.Op)
-	if loaded {
-		s.Preexisting++
-	}
-	return err
+	return nil
 }
 
 // isKnownMissing reports whether the agent already deals with a missing row: the row is being written, or its delete is queued or

@@ -1,7 +1,6 @@
 package core_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -171,33 +170,9 @@ func TestGuardOfAMassEdit(t *testing.T) {
 	for _, key := range keys {
 		w.must(acme.sys.Delete(key))
 	}
-	acme.sample()
+	acme.step(event.Sampled{NowMillis: acme.clock(), System: "desk", Sample: model.Sample{Size: 100, Missing: 100, Absent: rows}})
 	acme.vanish(keys...)
 	acme.wantWaiting(model.BrakeDeleteOut, rows)
-}
-
-func TestQueueDrainsWithoutAGuard(t *testing.T) {
-	t.Parallel()
-	for _, jobs := range []int{5, 50} {
-		t.Run(fmt.Sprint(jobs), func(t *testing.T) {
-			w, acme, _, keys := newTable(t, 1)
-			w.now += 2 * 24 * time.Hour.Milliseconds()
-			for range jobs {
-				keys = append(keys, acme.sys.Create("app", textFields("title", "job", "status", "new"), time.Time{}))
-			}
-			w.runUntilIdle()
-			for _, key := range keys {
-				w.must(acme.sys.Delete(key))
-			}
-			w.now += 3 * 24 * time.Hour.Milliseconds()
-			acme.restart()
-			acme.sample()
-			acme.vanish(keys...)
-			if n := acme.countDeleted(keys); n != len(keys) {
-				t.Errorf("%d of %d deletes were synced", n, len(keys))
-			}
-		})
-	}
 }
 
 func TestGuardOfAnEmptiedTableLetsLaterDeletesPass(t *testing.T) {

@@ -18,7 +18,10 @@ import (
 	"github.com/entente-sync/entente/proto/problem"
 )
 
-const brakePrefix = "brake."
+const (
+	brakePrefix = "brake."
+	allowAdvice = " For a regular job, you can also allow them from now on."
+)
 
 // addHolds lists one problem for each brake and each cause of holds, however many records it affects.
 func (l *list) addHolds() {
@@ -105,10 +108,7 @@ func (l *list) brake(s *adminv1.SystemStatus, kind string) *adminv1.Problem {
 	}
 	p.Message = fmt.Sprintf("%s are stopped (%d so far)", cmp.Or(admin.DescribeBrake(kind).Changes, "changes"), p.Count)
 	if slices.Contains(s.Guards, kind) {
-		p.Remedy = admin.DescribeBrake(kind).Statement + " These changes wait until you approve, reject or undo them."
-		if kind == string(model.BrakeChangeOut) {
-			p.Remedy += " For a regular job, you can also allow them from now on."
-		}
+		p.Remedy = admin.DescribeBrake(kind).Statement + " These changes wait until you approve, reject or undo them." + allowAdvice
 	}
 	return p
 }
@@ -117,7 +117,7 @@ func (l *list) brake(s *adminv1.SystemStatus, kind string) *adminv1.Problem {
 func (l *list) addRestoreCheck(systems []*adminv1.SystemStatus) {
 	p := aboutSystem(systems[0], &adminv1.Problem{
 		Code: brakePrefix + string(model.BrakeRestored), Severity: problem.Info, Instance: "comparing",
-		Message: systems[0].Connection + " may have gone back in time, as after a failover or a restore; comparing " + admin.Count(len(systems), "table") + " with what was synced",
+		Message: systems[0].Connection + " may have gone back in time, as after a failover, a restore or a reload; comparing " + admin.Count(len(systems), "table") + " with what was synced",
 		Remedy:  "New writes keep syncing. Missed changes are written again, or you are asked about them, when the comparison has ended.",
 	})
 	for _, s := range systems {
@@ -148,6 +148,10 @@ func (l *list) addRestored(systems []*adminv1.SystemStatus) {
 		p.Message = systems[0].Connection + " went back in time, and lacks " + admin.Count(missed, "synced change") + ", in: " + strings.Join(names, ", ")
 		p.Remedy = "To write the missed changes again, reject the old state. To undo them on the other side too, approve it. " +
 			"Either way, what was written afterward keeps syncing."
+		if slices.Contains(systems[0].Guards, string(model.BrakeRestored)) {
+			p.Message = systems[0].Connection + " has " + admin.Count(missed, "change") + " from a truncated or replaced table, in: " + strings.Join(names, ", ")
+			p.Remedy = "To put the rows back as they were, reject these changes. To send them, approve them." + allowAdvice
+		}
 	}
 	l.add(p)
 }

@@ -276,9 +276,12 @@ func (v *inboxView) addBrakes(all []*inboxEntry) []*inboxEntry {
 				v.addSystem(e, s.System)
 				all = append(all, e)
 			}
-			e.Kind, e.Severity, e.Statement = adminv1.InboxItem_KIND_APPROVAL, adminv1.InboxItem_SEVERITY_ACT, slices.Contains(s.Guards, name)
+			e.Kind, e.Severity, e.Statement = adminv1.InboxItem_KIND_APPROVAL, adminv1.InboxItem_SEVERITY_ACT, e.Statement || slices.Contains(s.Guards, name)
 			e.systems, e.Pacts, e.Actions = lists.Add(e.systems, s.System), lists.Add(e.Pacts, s.Pact), []adminv1.InboxAction{admin.Approve, admin.Reject}
-			if e.Statement && kind == model.BrakeChangeOut {
+			if slices.Contains(s.Guards, name) {
+				e.AlwaysSystems = append(e.AlwaysSystems, v.alwaysSystems(s.System, kind)...)
+			}
+			if len(e.AlwaysSystems) > 0 {
 				e.Actions = append(e.Actions, admin.Always)
 			}
 		}
@@ -287,6 +290,22 @@ func (v *inboxView) addBrakes(all []*inboxEntry) []*inboxEntry {
 		if s.CheckingRestore {
 			id := admin.BrakeItemID(model.BrakeRestored, s.System, s.Connection)
 			all = slices.DeleteFunc(all, func(e *inboxEntry) bool { return e.Id == id })
+		}
+	}
+	return all
+}
+
+// alwaysSystems returns the systems in which the answer Always turns off the guard of a system. A queue may be drained in any of
+// the site's databases, so that answer for deletes covers the same table in all of them.
+func (v *inboxView) alwaysSystems(system string, kind model.BrakeKind) []string {
+	cfg, all := v.Engine.Core(), []string{system}
+	p := cfg.PactOf(system)
+	if kind != model.BrakeDeleteOut || p == nil {
+		return all
+	}
+	for _, name := range cfg.SystemNames() {
+		if other := cfg.PactOf(name); name != system && cfg.GuardsDeletes(name) && other.Name == p.Name && other.Record == p.Record {
+			all = append(all, name)
 		}
 	}
 	return all

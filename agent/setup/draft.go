@@ -64,6 +64,8 @@ type DraftOptions struct {
 	// deletion of a row delete its record.
 	CRM         string
 	SendDeletes bool
+	// AlwaysAllow has the record types whose tables may be emptied or reloaded without approval.
+	AlwaysAllow []crdt.Type
 	// Prepare means that the database is only prepared or followed, so the listed tables need not exist.
 	Prepare bool
 	// These are optional: the system's name, the only record type to bind, the binding's match

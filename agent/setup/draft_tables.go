@@ -454,6 +454,7 @@ func (d *Source) bindTable(ctx context.Context, s *scaffold.System, place *table
 		s.RestoresEdits, s.RestoresDeletes = true, !d.opts.SendDeletes
 	}
 	s.Deletes = isCopy && slices.ContainsFunc(place.View.Deletes, func(site crdt.Site) bool { return site != d.role() })
+	s.AlwaysAllows = slices.Contains(d.opts.AlwaysAllow, place.View.Record)
 	d.noteTable(place, layout)
 	return scaffold.New(s, place.View), nil
 }

@@ -108,6 +108,7 @@ func (c *proposal) chooseTerms(ctx context.Context) error {
 		addLinkField(c)
 		choosePassing(c)
 		chooseDeletes(c)
+		chooseAlwaysAllowed(c)
 	}
 	return nil
 }

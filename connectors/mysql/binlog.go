@@ -66,8 +66,8 @@ func (t *binlogTable) Check(ctx context.Context) error {
 	}
 	end, err := t.checkedLogEnd(ctx, l)
 	if err == nil {
-		_, err = sqlkit.Memoize(ctx, t.Env.Name, "probe", []position{end}, func() (bool, error) {
-			return t.conn.binlog.hasDrop(ctx, l, end, end) // an empty search verifies that the user may read the log
+		_, err = sqlkit.Memoize(ctx, t.Env.Name, "probe", []position{end}, func() (replacement, error) {
+			return t.conn.binlog.findReplacement(ctx, l, end, end) // an empty search verifies that the user may read the log
 		})
 		err = t.conn.explainProbe(err)
 	}
@@ -332,6 +332,7 @@ func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from posi
 	}
 	switch gap := slices.IndexFunc(logged, func(c loggedChange) bool { return c.Change.gap != "" }); {
 	case gap == 0:
+		t.drops.suspect()
 		return nil, next, false, sqlkit.ErrRewritten(logged[0].Change.gap)
 	case gap > 0:
 		return logged[:gap], logged[gap-1].Position, true, nil

@@ -367,6 +367,9 @@ func TestDroppedTableCountsAsRestored(t *testing.T) {
 			f.Must(err)
 		}, true, false},
 		{"a new listing skips the statement", "OPTIMIZE TABLE items; " + replace, func(f *fixture) { f.AwaitRow("1") }, true, false},
+		{"TRUNCATE", "/* job */ truncate items; INSERT INTO items VALUES (1, 'seed')", read, true, false},
+		{"TRUNCATE with stable keys", "TRUNCATE TABLE items; INSERT INTO items VALUES (1, 'seed')", func(f *fixture) { f.AwaitRow("1") }, true, true},
+		{"a swap", "CREATE TABLE fresh LIKE items; INSERT INTO fresh VALUES (1, 'seed'); RENAME TABLE items TO old, fresh TO items", read, true, false},
 		{"a rewrite", "ALTER TABLE items FORCE", read, false, false},
 		{"a rewrite with stable keys", "ALTER TABLE items FORCE", read, false, true},
 	} {

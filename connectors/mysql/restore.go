@@ -19,6 +19,14 @@ import (
 // dropTable matches DROP TABLE, whose text in the log the server generates.
 var dropTable = regexp.MustCompile(`^DROP TABLE `)
 
+// replaceRows matches the other statements that empty a table, or give its name to another table. The log has them as they were
+// sent. See https://dev.mysql.com/doc/refman/8.4/en/sql-data-definition-statements.html.
+var replaceRows = regexp.MustCompile(`(?is)^(\s|/\*.*?\*/|(--|#)[^\n]*\n)*(TRUNCATE|RENAME\s+TABLES?|CREATE\s+OR\s+REPLACE\s+TABLE|` +
+	`ALTER\s+TABLE\s.*\s(RENAME\s+(TO|AS)|(TRUNCATE|EXCHANGE)\s+PARTITION))\b`)
+
+// A replacement is what the log shows about a table between two positions.
+type replacement struct{ dropped, replaced bool }
+
 // createdSQL returns a text that changes when a table is created again, and needs no privilege for that. The time has
 // whole seconds, so a table that was just created gets a new text at each call.
 const createdSQL = "SELECT IF(CREATE_TIME < NOW() - INTERVAL 2 SECOND, UNIX_TIMESTAMP(CREATE_TIME), RAND()) FROM information_schema.TABLES" + ofTable
@@ -29,6 +37,7 @@ type dropSearch struct {
 	through  position // zero until the table has a cursor
 	contents string   // Layout.Contents at that time
 	created  string   // the result of createdSQL before the last search; "" at first
+	due      bool     // see suspect
 }
 
 // advance notes that the table's cursor, which stops at every statement that names the table, has reached a position.
@@ -44,7 +53,14 @@ func (s *dropSearch) advance(to position, l *sqltable.Layout) {
 	}
 }
 
-// FindRollback is like the method of sqltable.Table, but also reports a table that was dropped.
+// suspect makes the next call of FindRollback search the log, because the cursor has stopped at a statement that names the table.
+func (s *dropSearch) suspect() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.due = true
+}
+
+// FindRollback is like the method of sqltable.Table, but learns from the log whether the table was dropped, truncated or replaced.
 func (t *binlogTable) FindRollback(ctx context.Context, suspected bool) (*connectors.Rollback, error) {
 	const op = "look for a restore of"
 	l, err := t.Layout(ctx, nil) // with a key space, a read of a replaced table has loaded it again
@@ -56,7 +72,7 @@ func (t *binlogTable) FindRollback(ctx context.Context, suspected bool) (*connec
 		return nil, t.Fail(op, err)
 	}
 	t.drops.mu.Lock()
-	replaced := l.Contents != t.drops.contents || t.drops.created != "" && created != t.drops.created
+	replaced := t.drops.due || l.Contents != t.drops.contents || t.drops.created != "" && created != t.drops.created
 	t.drops.mu.Unlock()
 	if replaced {
 		if err := t.searchDrop(ctx, l); err != nil {
@@ -104,7 +120,7 @@ func (t *binlogTable) Absent(ctx context.Context, keys []connectors.Key) ([]conn
 	return absent, nil
 }
 
-// searchDrop reads the log up to its end, and calls NoteDropped if the table was dropped.
+// searchDrop reads the log up to its end, and tells the table whether it was dropped, replaced or neither.
 func (t *binlogTable) searchDrop(ctx context.Context, l *sqltable.Layout) error {
 	s := &t.drops
 	s.mu.Lock()
@@ -117,43 +133,51 @@ func (t *binlogTable) searchDrop(ctx context.Context, l *sqltable.Layout) error 
 		return err
 	}
 	if s.through.Before(end) {
-		dropped, err := t.conn.binlog.hasDrop(ctx, l, s.through, end)
-		if err != nil && connectors.ClassOf(err) != connectors.ClassCursorExpired { // a purged log cannot be searched
+		found, err := t.conn.binlog.findReplacement(ctx, l, s.through, end)
+		switch {
+		case connectors.ClassOf(err) == connectors.ClassCursorExpired: // a purged log cannot be searched
+		case err != nil:
 			return err
-		}
-		if dropped {
+		case found.dropped:
 			t.NoteDropped()
+		case found.replaced:
+			t.NoteReplaced()
+		default:
+			if err := t.NoteRebuilt(l.Layout); err != nil {
+				return err
+			}
 		}
 	}
-	s.through, s.contents = end, l.Contents
+	s.through, s.contents, s.due = end, l.Contents, false
 	return nil
 }
 
-// hasDrop reports whether a table or one of its child tables is dropped between two positions. It opens one more connection,
-// however many tables call it.
-func (b *binlog) hasDrop(ctx context.Context, l *sqltable.Layout, from, to position) (bool, error) {
+// findReplacement reports whether a table or one of its child tables is dropped or replaced between two positions. It opens one
+// more connection, however many tables call it.
+func (b *binlog) findReplacement(ctx context.Context, l *sqltable.Layout, from, to position) (found replacement, err error) {
 	d := newDecoder(l, &cascades{})
 	b.probing.Lock()
 	defer b.probing.Unlock()
 	s, err := b.conn.openStream(ctx, []*decoder{d}, from)
 	if err != nil {
-		return false, err
+		return found, err
 	}
 	defer s.close()
-	for s.position.Before(to) {
+	for s.position.Before(to) && !found.dropped {
 		e, err := s.next(ctx)
 		if err != nil {
-			return false, err
+			return found, err
 		}
 		switch event := e.Event.(type) {
 		case *replication.QueryEvent:
-			if dropTable.Match(event.Query) && slices.ContainsFunc(d.tables, func(t *loggedTable) bool { return isNamedIn(event, t.Database, t.mention) }) {
-				return true, nil
+			dropped, replaced := dropTable.Match(event.Query), replaceRows.Match(event.Query)
+			if (dropped || replaced) && slices.ContainsFunc(d.tables, func(t *loggedTable) bool { return isNamedIn(event, t.Database, t.mention) }) {
+				found = replacement{dropped, replaced}
 			}
 		case *replication.HeartbeatEvent: // the server has nothing more to send
-			return false, nil
+			return found, nil
 		}
 		s.move(e)
 	}
-	return false, nil
+	return found, nil
 }

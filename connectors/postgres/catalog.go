@@ -160,6 +160,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 	if !l.partitioned() {
 		files = l.identity.KeySpace // unlike the file number, this survives VACUUM FULL
 	}
+	l.Storage = sqlkit.Storage{Table: r.Text(0), Files: strings.Split(strings.Trim(files, "{}"), ",")}
 	contents := []string{r.Text(0), l.KeyList(), t.scope.Filter, r.Text(8), files, strconv.FormatBool(t.scope.StableKeys)}
 	for _, column := range rows {
 		if labels := column.Text(8); labels != "{}" { // renaming an enum's label changes rows without writing them

@@ -82,7 +82,9 @@ func (t *logicalTable) forgetTransactions() {
 
 // AcceptRollback is like the method of sqlkit.Table.
 func (t *logicalTable) AcceptRollback(ctx context.Context, r *connectors.Rollback) error {
-	t.forgetTransactions()
+	if !r.Replaced {
+		t.forgetTransactions()
+	}
 	return t.table.AcceptRollback(ctx, r)
 }
 

@@ -37,9 +37,28 @@ func (dialect) Syntax() sqltable.Syntax {
 	}
 }
 
-// KeySpace returns "", because SQLite keeps no trace of a table that was emptied or created again.
+// KeySpace returns "", because SQLite keeps no trace of a table that was emptied.
 func (dialect) KeySpace(context.Context, sqltable.Session, *sqltable.Definition) (string, error) {
 	return "", nil
+}
+
+// storageSQL returns a text that changes when a table is dropped and created again, or another table gets its name.
+//
+// A new table goes to the end of the schema, and VACUUM keeps the order of the tables. So a table that is older than the
+// correlations table has a new rank once it is replaced. A newer table may get its old rank and root page again, and only the
+// counter of all changes of the schema shows that something has happened. See https://sqlite.org/schematab.html.
+const storageSQL = `
+SELECT (SELECT count(*) FROM sqlite_schema o WHERE o.type = 'table' AND o.rowid < t.rowid AND o.name NOT LIKE 'sqlite_%') ||
+	iif(t.rowid > (SELECT rowid FROM sqlite_schema WHERE name = '` + sqltable.CorrelationsTable + `'), '.' || (SELECT schema_version FROM pragma_schema_version), '')
+FROM sqlite_schema t WHERE t.type = 'table' AND t.name = ?`
+
+// StorageFile implements sqltable.StorageReader.
+func (dialect) StorageFile(ctx context.Context, s sqltable.Session, d *sqltable.Definition) (string, error) {
+	rows, err := s.Query(ctx, storageSQL, d.Table)
+	if len(rows) == 0 {
+		return "missing", err
+	}
+	return rows[0].Text(0), err
 }
 
 const (

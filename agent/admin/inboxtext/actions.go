@@ -107,12 +107,29 @@ func LabelOf(item *adminv1.InboxItem, record *adminv1.InboxRecord, action adminv
 func labelTemplate(item *adminv1.InboxItem, action adminv1.InboxAction) Label {
 	l, answer := labels[action], answers[model.BrakeKind(strings.TrimPrefix(item.Code, model.BrakePrefix))]
 	isEntry := pact.FieldType(item.Field.GetType()).IsCollection()
+	isLoss, isReload := item.Code == model.BrakeDeleteOut.Code(), item.Code == model.BrakeRestored.Code() && item.Statement
 	switch {
+	case action == admin.Always && (isLoss || isReload):
+		return Label{
+			"Always allow for this table", "These changes are sent. So is every later delete or reload of this table, even if it empties the table by accident.",
+			"Approved {changes}. Deletes and reloads of this table need no approval from now on.",
+		}
+	case action == admin.Approve && isReload:
+		return Label{"Change {other} too", "Missing rows are deleted on every side, and changed and new rows are sent.", "Approved {changes}."}
+	case action == admin.Reject && isReload:
+		return Label{
+			"Put {system} back as it was", "Missing rows come back, changed rows get their earlier values, and the new rows in this list are deleted.", "Rejected {changes}.",
+		}
 	case action == admin.Approve && strings.HasSuffix(item.Code, "_out"):
 		return Label{answer[0].Text, answer[0].Warning, "Approved {changes}. The receiving side may ask for an approval too."}
 	case action == admin.Approve:
 		return Label{answer[0].Text, answer[0].Warning, "Approved {changes}."}
-	case action == admin.Reject && item.Code == model.BrakeDeleteOut.Code() && item.Noun == "row":
+	case action == admin.Reject && isLoss && item.Statement:
+		return Label{
+			"Restore {it/them} in {system}", "The rows that this table lost earlier in the same hour come back too, on every side. " +
+				"A table that only sends does not get its rows back.", "Rejected {changes}.",
+		}
+	case action == admin.Reject && isLoss && item.Noun == "row":
 		return Label{"Restore {it/them} in {system}", "A table that only sends does not get its rows back. They then stay in {other}, and no longer sync.", "Rejected {changes}."}
 	case action == admin.Reject:
 		return Label{answer[1].Text, answer[1].Warning, "Rejected {changes}."}

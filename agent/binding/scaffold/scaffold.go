@@ -42,6 +42,8 @@ type System struct {
 	RestoresEdits, RestoresDeletes bool
 	// CopiesAll lifts the brake on new local records, which would stop the first load.
 	CopiesAll bool
+	// AlwaysAllows lifts a table's brake on deletes and reloads. It excludes CopiesAll, which is not for tables.
+	AlwaysAllows bool
 	// SharesNumber makes the binding publish the keys of its rows, by which another site can link an existing copy.
 	SharesNumber bool
 	// LinksOnly makes the binding link existing records by their key, and create none.

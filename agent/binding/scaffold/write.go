@@ -63,6 +63,9 @@ func (b *Binding) write(s *System, p *pact.Pact) []byte {
 	if s.CopiesAll {
 		out.WriteString("brakes: {create_out: none}   # the first load may have any size\n")
 	}
+	if s.AlwaysAllows {
+		out.WriteString("brakes: {delete_out: none}   # the table may be emptied or reloaded without approval\n")
+	}
 	if s.SharesNumber {
 		out.WriteString("share_number: true   # lets a site with a copy of the table link its rows by primary key\n")
 	}

@@ -92,7 +92,7 @@ func holdDelete(p *plan.FieldPlanner, life *crdt.Register, d plan.LocalDeletion)
 	h := p.OutgoingHold("", "more records were deleted here within an hour than the limit allows")
 	// A table without an hourly limit is stopped only if the deletion looks like an accident, so the hold needs other words.
 	if p.Sys.Capabilities.Table && p.Sys.Brakes[model.BrakeDeleteOut] <= 0 {
-		h.Message = "the table has lost most of its rows at once, or may have lost this row by accident"
+		h.Message = "the table has lost over half of its rows within an hour, or may have lost this row by accident"
 	}
 	h.Version = life.Op.ID()
 	return p.ApplyBrake(model.BrakeDeleteOut, h)

@@ -161,15 +161,16 @@ func excuseRestoreTime(p *plan.Planner) {
 // because the record is held or loses its link.
 //
 // The record syncs as usual if its natural key is unchanged, if all its mapped fields are unchanged, or if most other records
-// have kept their keys. It is held in any case if it has lost items, such as the lines of an order. An unchanged primary key
-// proves nothing, because a table has a key space only if the database generates its keys.
+// have kept their keys. It is held in any case if it has lost items, such as the lines of an order. A row whose primary key is
+// shared is left to the check of a replaced table; see replaced_table.go.
 func HoldReusedKey(p *plan.Planner) bool {
 	held := p.HoldCode(p.Shadow.ID) == model.CodeKeyReused
 	if p.Rec.Deleted {
 		return held // the deleted record may be the record that has reused the key
 	}
 	// While a restored table is compared, DetectRestore explains a changed row.
-	changed := !isComparing(p) && p.Shadow.KeySpace != "" && p.Rec.KeySpace != "" && p.Shadow.KeySpace != p.Rec.KeySpace
+	explained := p.Pact.PrimaryKey && !held || isComparing(p) && !isReplaced(p)
+	changed := !explained && p.Shadow.KeySpace != "" && p.Rec.KeySpace != "" && p.Shadow.KeySpace != p.Rec.KeySpace
 	if changed && lostItems(p) {
 		p.OpenHold(p.OutgoingHold(model.CodeKeyReused, "a table was truncated or rebuilt, and this record has fewer items now; "+
 			"load them again, or retry to remove them everywhere, or unlink it if it is another record"))
@@ -177,11 +178,6 @@ func HoldReusedKey(p *plan.Planner) bool {
 	}
 	// KeysKept is true if most records are unchanged under their keys, as after a table was merely rebuilt.
 	mayBeReused := changed && !p.Rec.KeysKept
-	if mayBeReused && p.Pact.PrimaryKey && p.Shadow.State() == shadow.Synced && plan.DiffersFromShadow(p.Context) {
-		// The new row is then held like any row whose primary key is taken. The old row is created again once its key is free.
-		releaseRow(p, "the table was truncated, and another row has the primary key")
-		return true
-	}
 	if mayBeReused && !sameNaturalKey(p) && plan.DiffersFromShadow(p.Context) {
 		p.OpenHold(p.OutgoingHold(model.CodeKeyReused, "this key may have been reused, as after a table was truncated, and it has other values now; "+
 			"retry if it is the same record, or else unlink it"))

@@ -102,7 +102,9 @@ func (r *restoredRow) keptExistence() bool {
 func (r *restoredRow) checkMissing() RestoreResult {
 	p := r.RestoreInput
 	for _, f := range p.Sys.Binding.Fields() {
-		if plan.IsHeldAsMissed(p.Fields, f) {
+		if h, _ := p.Hold(p.ID, f); plan.IsHeldAsMissed(p.Fields, f) {
+			// The row that is gone had come with a replaced table, so its delete says nothing about the row that was synced.
+			r.marked = r.marked || h.Message == replacedChanged
 			p.CloseHold(p.ID, f)
 		}
 	}
@@ -110,6 +112,9 @@ func (r *restoredRow) checkMissing() RestoreResult {
 	// since.
 	if r.deleted || p.Shadow.State().IsDetached() || r.keptExistence() {
 		r.closeRowHold()
+		return RestoreNone
+	}
+	if isReplaced(p.Planner) && p.Sys.RestoresDeletes && p.Sys.Creates() { // the row comes back without a question
 		return RestoreNone
 	}
 	editedElsewhere := slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool {
@@ -246,10 +251,10 @@ func (r *restoredRow) holdField(f crdt.Field, found plan.Finding) {
 	r.hold(f, message, found.Cause == plan.CauseUnknown || !r.Sys.Binding.Receives(f) || r.rollback.NeedsQuestion(found.SyncedMillis))
 }
 
-// isCertain reports whether a held field is known to have an old value, as opposed to a value that may have been written since.
+// isCertain reports whether a held field is known to have an old or a reloaded value, as opposed to a value that may have been written since.
 func (r *restoredRow) isCertain(f crdt.Field) bool {
 	h, _ := r.Hold(r.ID, f)
-	return h.Message == missedUpdate
+	return h.Message == missedUpdate || h.Message == replacedChanged
 }
 
 // holdRow holds a missed insert or delete, unless an operator has approved the row's present state. ask is passed on to hold.
@@ -267,7 +272,7 @@ func (r *restoredRow) holdRow(message string, ask bool) RestoreResult {
 // hold opens the hold of a missed change of the field f, or of the whole row if f is "". If ask is true, none of the table's
 // missed changes is written again before an operator has decided.
 func (r *restoredRow) hold(f crdt.Field, message string, ask bool) {
-	h := r.OutgoingHold(model.BrakeRestored.Code(), message)
+	h := r.OutgoingHold(model.BrakeRestored.Code(), describeMissed(r.Planner, message))
 	h.Field, h.Quiet = f, isComparing(r.Planner)
 	r.OpenHold(h)
 	// Outside a comparison, the row is read again, because a lagging replica may have answered the read.

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -30,8 +29,6 @@ const (
 	maxTurnWait = 10 * time.Minute
 	// minLoadProgress is the number of feed entries within maxTurnWait that shows a running load.
 	minLoadProgress = 1000
-	// assumedLoadTime is how long a first load is taken to last if its end is not announced.
-	assumedLoadTime = 24 * time.Hour
 )
 
 // An announcement is the content of a crdt.LoadField. The zero value stands for an unwritten register.
@@ -105,24 +102,6 @@ func earlier(t *txn.Txn, system string, own *announcement) (all []announcement, 
 		}
 	}
 	return all, nil
-}
-
-// CameWithFirstLoad reports whether a row of a table was shared before its site had finished its first load, and so is older
-// than the sync. life is the op that shared the row. Without a primary key, the load is taken to end assumedLoadTime after the
-// system was connected.
-func CameWithFirstLoad(t *txn.Txn, system string, life *crdt.Op) (bool, error) {
-	if !t.PactOf(system).PrimaryKey {
-		times, err := intents.LoadBackfillTimes(t, system)
-		return life.Stamp.Millis() < times.GetConnectedMillis()+assumedLoadTime.Milliseconds(), err
-	}
-	own, err := ownAnnouncement(t, system)
-	if err != nil {
-		return false, err
-	}
-	others, err := earlier(t, system, &announcement{})
-	return slices.ContainsFunc(append(others, own), func(a announcement) bool {
-		return a.site == life.Author.Site && (a.loading || life.Stamp.Millis() <= a.stamp.Millis())
-	}), err
 }
 
 // announce emits a system's announcement, unless the system already has an announcement. It returns the announcement as it was

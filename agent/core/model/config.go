@@ -247,6 +247,20 @@ func (c *Config) SendsDeletes(system string) bool {
 	return !c.Systems[system].KeepsDeletes && c.PactOf(system).MayDelete(c.Site)
 }
 
+// GuardsDeletes reports whether a system is a table that needs an operator's approval to lose over half of its rows. Any setting
+// for BrakeDeleteOut takes the place of that rule.
+func (c *Config) GuardsDeletes(system string) bool {
+	sys := c.Systems[system]
+	return sys.Capabilities.Table && sys.Brakes[BrakeDeleteOut] == 0 && c.PactOf(system) != nil && c.SendsDeletes(system)
+}
+
+// GuardsReloads reports whether a table needs an operator's approval for the rows that are missing or changed after it was
+// truncated or replaced. A table that sends nothing needs none, and neither does a table whose BrakeDeleteOut is off.
+func (c *Config) GuardsReloads(system string) bool {
+	sys := c.Systems[system]
+	return c.PactOf(system) != nil && sys.Brakes[BrakeDeleteOut] != BrakeOff && slices.ContainsFunc(sys.Binding.Fields(), sys.Binding.Sends)
+}
+
 // GuardsEdits reports whether an edit of most rows of a table needs an operator's approval. The system's setting for
 // BrakeChangeOut decides. Without a setting, approval is needed unless the rows sync only with other tables of this site.
 func (c *Config) GuardsEdits(system string) bool {

@@ -23,7 +23,7 @@ const resolveBrakeBatch = 64
 //
 // A guard is a brake that has stopped one statement in a table, such as an UPDATE of most rows. The agent may still be reading
 // the rows of that statement. A release then covers the remaining rows too. After a discard, the guard holds the remaining rows
-// for another decision.
+// for another decision. Discarding the deletes of a table also takes back those that it had sent before it asked.
 func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	if !e.Discard && e.After == nil {
 		if err := waits.ApproveStatement(t, e.System, e.Kind); err != nil {
@@ -39,6 +39,17 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	if !e.Discard && guard == waits.GuardStopping {
 		t.AddEffect(effect.ResolveBrakeResult{})
 		return nil
+	}
+	isLoss := e.Kind == model.BrakeDeleteOut && guard != waits.NoGuard
+	if isLoss && e.Discard {
+		n, more, err := undeleteSent(t, e.System)
+		if err != nil {
+			return err
+		}
+		if more { // the holds follow, from the first one
+			t.AddEffect(effect.ResolveBrakeResult{Done: n, Next: waits.Cursor(&model.Hold{System: e.System})})
+			return nil
+		}
 	}
 	var held []model.Hold
 	collect := store.Collect(&held, resolveBrakeBatch)
@@ -77,12 +88,16 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 			return err
 		}
 	}
-	if len(held) == resolveBrakeBatch {
+	switch {
+	case len(held) == resolveBrakeBatch:
 		result.Next = waits.Cursor(&held[len(held)-1])
-	} else if guard == waits.NoGuard { // a guard disengages by itself
-		if err := waits.ResetBrake(t, e.System, e.Kind); err != nil {
-			return err
-		}
+	case guard == waits.NoGuard: // a guard disengages by itself
+		err = waits.ResetBrake(t, e.System, e.Kind)
+	case isLoss:
+		err = waits.EndLossQuestion(t, e.System)
+	}
+	if err != nil {
+		return err
 	}
 	t.AddEffect(result)
 	return nil

@@ -130,6 +130,9 @@ func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 	case e.Skip && h.Code == model.CodeDeletedHere && !h.Outgoing:
 		return approve(t, h, e, model.RecordItem(h.Record))
 	case e.Skip && holdsLocalDelete():
+		if err := undeleteParents(t, h); err != nil {
+			return err
+		}
 		return pipeline.Run(t, h.System, h.Record, func(p *plan.FieldPlanner) { lifecycle.SkipLocalDelete(p.Planner, h) })
 	case e.Skip && (kind == model.BrakeDeleteIn || h.KeepsDeletedRecord()):
 		return pipeline.Run(t, h.System, h.Record, func(p *plan.FieldPlanner) { lifecycle.KeepLocalRecord(p.Planner) })
@@ -156,6 +159,12 @@ func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 	// Only two skips need another read: the skip of a local change, and the skip of a refused entry of another record.
 	if !e.Skip || !h.Outgoing && record == h.Record {
 		return nil
+	}
+	if kind == model.BrakeRestored && h.Field == "" {
+		if err := undeleteParents(t, h); err != nil {
+			return err
+		}
+		return waits.EnqueueKey(t, h.System, h.Key) // the new row of a replaced table has no link
 	}
 	return waits.EnqueueIfLinked(t, h.System, record)
 }

@@ -2,15 +2,18 @@ package operator
 
 import (
 	"slices"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -20,6 +23,12 @@ import (
 
 // maxUndeleteDepth limits the chain of references along which one undelete brings back further records.
 const maxUndeleteDepth = 32
+
+// maxCascadeDepth limits the chain of foreign keys along which a rejection takes back a cascade.
+const maxCascadeDepth = 4
+
+// cascadeLead is how much sooner the agent may send the deletes of a cascade than it reads the deletes of their parents.
+const cascadeLead = time.Minute
 
 // Undelete brings back the deleted shared record id, whose type is p.Record. Every system that may create records gets it again
 // from the pact's values: the systems of this agent, including the one where it was deleted, and those of the partners. The
@@ -102,4 +111,113 @@ func undeleteTargets(t *txn.Txn, system string, id crdt.RecordID, referrers []cr
 		}
 	}
 	return nil
+}
+
+// undeleteParents brings back the deleted rows that a row refers to, because the row's held delete h was rejected. The deletes of
+// those rows have passed, as when a cascade began in a small table.
+func undeleteParents(t *txn.Txn, h *model.Hold) error {
+	p := t.PactOf(h.System)
+	if p == nil || !t.Config.Systems[h.System].Capabilities.Table {
+		return nil
+	}
+	if life, err := t.Life(p, h.Record); err != nil || life.IsZero() || plan.IsDeleted(&life) {
+		return err
+	}
+	return undeleteTargets(t, h.System, h.Record, nil)
+}
+
+// undeleteSent brings back one batch of the rows whose deletes a table had sent before it asked. n is their number. more is true if
+// another call must follow.
+func undeleteSent(t *txn.Txn, system string) (n int, more bool, err error) {
+	since, err := waits.AskedSince(t, system)
+	if err != nil || since == 0 || t.PactOf(system) == nil {
+		return 0, false, err
+	}
+	if more, err := undeleteChildren(t, system, since); err != nil || more {
+		return 0, more, err
+	}
+	ids, err := waits.TakeSentDeletes(t, system, since, resolveBrakeBatch, func(crdt.RecordID) (bool, error) { return true, nil })
+	if err != nil {
+		return 0, false, err
+	}
+	n, err = undeleteOwn(t, system, ids)
+	return n, len(ids) > 0, err
+}
+
+// undeleteOwn brings back those of a table's rows that this agent has deleted, and returns their number. Another row may have come
+// back since its delete, and have been deleted by a partner.
+func undeleteOwn(t *txn.Txn, system string, ids []crdt.RecordID) (n int, err error) {
+	p := t.PactOf(system)
+	for _, id := range ids {
+		life, err := t.LifeID(p, id)
+		if err != nil {
+			return 0, err
+		}
+		if !t.IsOwnAuthor(life.Author) {
+			continue
+		}
+		result, err := Undelete(t, p, id)
+		if err != nil {
+			return 0, err
+		}
+		if result.Refusal.Code == "" {
+			n++
+		}
+	}
+	return n, nil
+}
+
+// undeleteChildren brings back one batch of the rows of other tables that refer to rows which a table has lost, directly or through
+// further rows, and whose deletes were sent in the same span. A cascade deletes such rows, and their own tables may be too large or
+// too small to ask. more is true if another call must follow.
+func undeleteChildren(t *txn.Txn, parent string, sinceMillis int64) (more bool, err error) {
+	for _, system := range t.SystemsOf(t.PactOf(parent).Name) {
+		if system == parent || len(t.Config.Systems[system].KeyTargets) == 0 {
+			continue
+		}
+		// The agent may have read the deletes of the children first.
+		ids, err := waits.TakeSentDeletes(t, system, sinceMillis-cascadeLead.Milliseconds(), resolveBrakeBatch, func(id crdt.RecordID) (bool, error) {
+			return refersToLost(t, system, id, parent, sinceMillis, maxCascadeDepth)
+		})
+		if err != nil {
+			return false, err
+		}
+		if _, err := undeleteOwn(t, system, ids); err != nil || len(ids) > 0 {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// refersToLost reports whether a chain of at most depth foreign keys leads from the shared record id to a row that the table parent
+// has lost since the given time.
+func refersToLost(t *txn.Txn, system string, id crdt.RecordID, parent string, sinceMillis int64, depth int) (bool, error) {
+	targets, err := links.KeyTargets(t, system, id)
+	if err != nil || depth == 0 {
+		return false, err
+	}
+	for _, target := range targets {
+		var lost bool
+		if target.System == parent {
+			lost, err = isLost(t, parent, target.ID(), sinceMillis)
+		} else {
+			lost, err = refersToLost(t, target.System, target.ID(), parent, sinceMillis, depth-1)
+		}
+		if err != nil || lost {
+			return lost, err
+		}
+	}
+	return false, nil
+}
+
+// isLost reports whether a table has lost a row since the given time. The row's delete is then held or was sent, and may have been
+// taken back already.
+func isLost(t *txn.Txn, system string, id crdt.RecordID, sinceMillis int64) (bool, error) {
+	h, _, err := waits.LoadHold(t, system, id, "")
+	if err != nil || h.Code == model.BrakeDeleteOut.Code() {
+		return err == nil, err
+	}
+	life, err := t.Life(t.PactOf(system), id)
+	isUndeleted := life.Op.Base != crdt.Base{} && life.Op.Stamp.Millis() >= sinceMillis
+	return t.IsOwnAuthor(life.Op.Author) && (plan.IsDeleted(&life) || isUndeleted), err
 }

@@ -103,6 +103,9 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.Decide:
 		return waits.Decide(t, system, a.Record, a.Decision)
 	case plan.CountChange:
+		if a.Brake == model.BrakeDeleteOut {
+			return waits.CountDelete(t, system, id, r.arrivedMillis)
+		}
 		return waits.CountForBrake(t, system, a.Brake)
 	case plan.Wait:
 		return waits.Wait(t, a)
@@ -392,9 +395,9 @@ func forgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
 		return err
 	}
 	h, _, err := waits.LoadHold(t, system, t.RecordID(system, key), "")
-	// Only two holds end here: that of a record whose key belongs to another record, and that of a record which waits for the target
-	// of a reference.
-	if err != nil || h.Code != model.CodeKeyCollision && h.Code != model.CodeRefWaiting {
+	// Only three holds end here: that of a record whose key belongs to another record, that of a record which waits for the target
+	// of a reference, and that of a new row in a replaced table.
+	if err != nil || h.Code != model.CodeKeyCollision && h.Code != model.CodeRefWaiting && h.Code != model.BrakeRestored.Code() {
 		return err
 	}
 	if err := waits.CloseHold(t, system, h.Record, ""); err != nil || !t.PactOf(system).PrimaryKey {

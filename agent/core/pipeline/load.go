@@ -231,7 +231,10 @@ func loadCapture(r *run, confirmed *stages.Confirmed, existing bool) *stages.Cap
 	loadLink(r)
 	loadContent(r, in.Planners)
 	// Deleted comments and files count toward the same brake as deleted records.
-	if confirmed.Mode == stages.Deleted || len(r.Sys.Binding.Collections()) > 0 {
+	if confirmed.Mode == stages.Deleted {
+		r.arrivedMillis = plan.Existence(r.Shadow).AtMillis
+		r.Allowed.DeleteOut = get(waits.DeleteAllowance(r.t, r.System, r.arrivedMillis))(r)
+	} else if len(r.Sys.Binding.Collections()) > 0 {
 		r.Allowed.DeleteOut = r.allowance(model.BrakeDeleteOut)
 	}
 	if confirmed.Mode == stages.Synced {

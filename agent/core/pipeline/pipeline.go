@@ -68,6 +68,9 @@ type run struct {
 	loadedEntries         map[crdt.RecordID]bool // the entries whose facts are loaded
 	stale                 []crdt.RecordID        // the records whose facts the last stage has changed
 
+	// arrivedMillis is since when the table has had a row that is now deleted. Capture replaces that time in the shadow.
+	arrivedMillis int64
+
 	// held is true if a stage has asked for a fact that was not loaded. Its actions were discarded, and the record is held.
 	held bool
 	// err is the first error. No stage runs after it.

@@ -160,11 +160,11 @@ func (p *Planner) ApplyBrake(kind model.BrakeKind, h model.Hold) (stopped bool) 
 	} else if stopped = *allowed == 0; !stopped {
 		*allowed--
 	}
-	if stopped {
-		p.OpenHold(h)
-	}
 	if counts {
 		p.Do(CountChange{kind})
+	}
+	if stopped {
+		p.OpenHold(h)
 	}
 	return stopped
 }

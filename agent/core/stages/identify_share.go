@@ -19,10 +19,13 @@ import (
 // deferSharing reports whether a record that is in scope must not be shared yet. Usually the record then gets a hold. It gets no
 // hold if the binding sends nothing, or if the record only awaits a backfill or the decision about existing records.
 func deferSharing(p *IdentifyInput) bool {
+	if lifecycle.IsRejectedRow(p.Planner) { // it is shared as deleted, so it needs no other record
+		return false
+	}
 	unshared := awaitsBackfill(p) || sendsNoFields(p)
 	// No shared record has this row's primary key any more, so an earlier collision is over.
 	p.CloseHoldWithCode(p.LocalID(), model.CodeKeyCollision)
-	if awaitDecision(p, unshared) || unshared || deferRow(p) {
+	if awaitDecision(p, unshared) || unshared || lifecycle.HoldAddedRow(p.Planner) || deferRow(p) {
 		return true
 	}
 	held := lifecycle.HoldPossibleDuplicate(p.Planner, p.LocalID(), p.Local.OwnCreates) || holdIfLinksUnreadable(p) || awaitReference(p) ||
@@ -102,6 +105,7 @@ func awaitReference(p *IdentifyInput) bool {
 func share(p *IdentifyInput) {
 	// The index of natural keys now gets the shared record in place of the unlinked local record.
 	p.Do(plan.UnindexUnlinked)
+	life := crdt.Lifecycle{Deleted: lifecycle.IsRejectedRow(p.Planner)}
 	p.Link(p.ID, p.Rec.Key, p.Self.Generation)
 	p.View = plan.ExpandSets(p.Fields)
 	plan.Share(p.Fields)
@@ -113,8 +117,11 @@ func share(p *IdentifyInput) {
 		key, number := plan.NumberOf(p.Planner)
 		p.Do(plan.EmitAfter{Op: plan.PolledOp(key, number)})
 	}
+	if life.Deleted {
+		life.Seen = plan.SeenVersions(p.Fields)
+	}
 	p.Do(plan.EmitAfter{Op: &plan.Op{
-		Key: p.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), Ahead: p.ClockAhead, When: plan.EditTime{At: p.Rec.Created, Class: crdt.EvidenceHistory},
+		Key: p.Key(crdt.FieldLifecycle), Value: life.Value(), Ahead: p.ClockAhead, When: plan.EditTime{At: p.Rec.Created, Class: crdt.EvidenceHistory},
 	}})
 	reportShared(p.Planner)
 }

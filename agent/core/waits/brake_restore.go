@@ -19,6 +19,9 @@ import (
 // all restored tables of the sync, so that an operator gets at most one question. Either the holds begin to alert, or the missed
 // changes are written again.
 //
+// A table that was truncated or replaced gets the same check, without marks. Every row that is missing or changed then counts as a
+// missed change, and the operator is always asked.
+//
 // A sync here means all systems of this agent in one pact. The marks in a connectors.Rollback say which changes the database has
 // missed: those after Kept, up to Lost. To settle a hold is to apply the decision to it.
 
@@ -35,9 +38,34 @@ const (
 
 // StartRestoreCheck starts the check of a table that has gone back in time, or starts it again.
 func StartRestoreCheck(t *txn.Txn, system string, r connectors.Rollback) error {
+	st, err := LoadSystemState(t.Tx, system)
+	if err != nil {
+		return err
+	}
+	linked, inactive, err := shadow.Count(t.Tx, system)
+	if err != nil {
+		return err
+	}
+	switch old := st.Restore; {
+	case !r.Replaced:
+	case old != nil && !old.Replaced: // the restore of the whole database has reached this table
+		r = connectors.Rollback{Kept: old.KeptMark, FirstLost: old.FirstLostMark, Lost: old.LostMark, Failover: old.Failover}
+	case !t.Config.GuardsReloads(system), linked == inactive:
+		return nil
+	}
+	// The guard tells the inbox that the question is about a replaced table, which an operator may allow for good.
+	if r.Replaced {
+		err = brakeRow(system, model.BrakeRestored).Put(t.Tx, &agentv1.Brake{SinceMillis: t.Now, Guard: &agentv1.Guard{}})
+	} else {
+		err = ResetBrake(t, system, model.BrakeRestored)
+	}
+	if err != nil {
+		return err
+	}
 	return UpdateSystemState(t, system, func(st *SystemState) {
 		next := &agentv1.RestoreCheck{
 			SinceMillis: t.Now, IntactMillis: st.ListedMillis, KeptMark: r.Kept, FirstLostMark: r.FirstLost, LostMark: r.Lost, Failover: r.Failover,
+			Replaced: r.Replaced,
 		}
 		if old := st.Restore; old != nil { // some rows may not have been compared after the earlier restore
 			// Keep the earlier start of the missed changes, so that the check covers both restores.
@@ -72,11 +100,35 @@ func IsCheckingRestore(t *txn.Txn, system string) (bool, error) {
 // EndComparison notes that all rows of a restored table have been compared. If the table has missed a mass change, it also notes
 // that an operator must be asked.
 func EndComparison(t *txn.Txn, system string) error {
-	mass, err := hasMissedMassChange(t, system)
+	st, err := LoadSystemState(t.Tx, system)
 	if err != nil {
 		return err
 	}
-	return UpdateSystemState(t, system, func(st *SystemState) { st.Restore.Compared, st.Restore.Ask = true, st.Restore.Ask || mass })
+	ask := st.Restore.Ask
+	if st.Restore.Replaced { // rows that were missing may be back by now
+		ask, err = hasMissedChange(t, system)
+	} else if !ask {
+		ask, err = hasMissedMassChange(t, system)
+	}
+	if err != nil {
+		return err
+	}
+	return UpdateSystemState(t, system, func(st *SystemState) { st.Restore.Compared, st.Restore.Ask = true, ask })
+}
+
+// hasMissedChange reports whether a linked row of a table is held as missing or changed.
+func hasMissedChange(t *txn.Txn, system string) (found bool, err error) {
+	err = EachHold(t.Tx, system, nil, func(h model.Hold) error {
+		if h.Code != model.BrakeRestored.Code() {
+			return nil
+		}
+		sh, err := t.LoadShadow(system, h.Record)
+		if found = sh != nil; found {
+			return store.ErrStop
+		}
+		return err
+	})
+	return found, err
 }
 
 // decideRestore decides for all restored tables of a system's sync whether an operator is asked. The operator is asked about all
@@ -182,8 +234,15 @@ func settleMissed(t *txn.Txn, h model.Hold, ask bool) error {
 		return nil
 	}
 	sh, err := t.LoadShadow(h.System, h.Record)
-	if err != nil || sh == nil {
+	if err != nil {
 		return err
+	}
+	// Without a shadow, the row is a new row of a replaced table.
+	if sh == nil && !ask {
+		if err := CloseHold(t, h.System, h.Record, h.Field); err != nil {
+			return err
+		}
+		return EnqueueKey(t, h.System, h.Key)
 	}
 	// A detached shadow belongs to a deleted row, so the missed change is a delete.
 	if ask || sh.State().IsDetached() {

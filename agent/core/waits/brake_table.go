@@ -14,26 +14,21 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Applications change any number of rows an hour, so the brakes of a table count nothing by default. They act as guards
-// instead, against one SQL statement such as a DELETE or UPDATE without WHERE. The driver compares a random sample of rows with
-// their shadows, and passes the result to [HandleSampled].
+// Applications change any number of rows an hour, so the brakes of a table have no hourly limits by default. They act as guards
+// instead, against an accident such as a DELETE or UPDATE without WHERE. The driver compares a random sample of rows with their
+// shadows, and passes the result to [HandleSampled].
 //
-// A guard engages when a sample shows that most rows were deleted or edited. The guard is then reading: it holds the
-// statement's rows as the agent reads them. It disengages once all those rows have been read. Their holds stay until an operator
-// decides, or until the rows are as before.
+// A guard engages when a sample shows that most rows were edited, or when the table has lost over half of its rows; see
+// brake_loss.go. The guard is then reading: it holds the statement's rows as the agent reads them. It disengages once all those
+// rows have been read. Their holds stay until an operator decides, or until the rows are as before.
 //
 // A guard's SettledMillis is the time since which the samples have shown no unread rows of its statement, or 0 while they still do.
 
 const (
 	// mostRowsPercent is the share of a sample that counts as most rows.
 	mostRowsPercent = 80
-	// minRowsForDeletion is the smallest sample in which the deletion of most rows, rather than all, engages a guard.
-	minRowsForDeletion = 20
 	// minRowsForChange is the smallest table in which an edit of most rows engages a guard.
 	minRowsForChange = 1000
-	// minLoadedRows is the number of rows below which a table's rows do not count as long-lived merely because they are older
-	// than the sync. So small a table may be a shopping cart.
-	minLoadedRows = 5
 	// noisePercent is the share of a sample that may differ only because a busy application has just changed those rows.
 	noisePercent = 5
 )
@@ -42,29 +37,6 @@ var guardKinds = [...]model.BrakeKind{model.BrakeDeleteOut, model.BrakeChangeOut
 
 // isMostRows reports whether n rows are most of the sample s.
 func isMostRows(s *model.Sample, n int) bool { return n > 0 && 100*n >= mostRowsPercent*s.Size }
-
-// isEmptied reports whether a table has lost most of its long-lived rows. A queue or a table of sessions has no such rows, and
-// may run empty at any time. rows is the number of the table's synced rows, and deleted is the number of synced rows that it
-// lost earlier.
-//
-// A missing row was long-lived if it was shared at least model.OldRowAge ago. A row that is older than the sync also counts,
-// unless the table is seen to turn its rows over. A table turns its rows over if it has already lost as many rows as it has, or
-// if new rows have taken the place of the missing rows. After TRUNCATE all missing rows count, because nobody drains a queue
-// that way.
-func isEmptied(s *model.Sample, rows, deleted int) bool {
-	longLived := s.Old
-	if turnsOver := deleted >= rows || 2*s.New >= s.Size; s.Truncated {
-		longLived = s.Missing
-	} else if rows >= minLoadedRows && !turnsOver {
-		longLived += s.Preexisting
-	}
-	if s.Size >= minRowsForDeletion && isMostRows(s, longLived) {
-		return true
-	}
-	// A smaller sample, or a smaller share of long-lived rows, counts only if no row is left and more than half were long-lived.
-	// A single row counts only after TRUNCATE.
-	return s.Found == 0 && 2*longLived > s.Size && (longLived > 1 || s.Truncated)
-}
 
 // massEdited returns the fields of an edit that has changed most rows of a table, or nil if there is no such edit.
 // rows is the number of synced rows.
@@ -81,7 +53,7 @@ func massEdited(s *model.Sample, rows int) (fields []string) {
 	return fields
 }
 
-// HandleSampled engages a guard if a table was emptied or most of its rows were edited, so that none of those changes is sent.
+// HandleSampled engages a guard if most rows of a table are gone or were edited, so that none of those changes is sent.
 // If the binding sets an hourly limit, that limit applies in place of the guard. HandleSampled also disengages a guard whose
 // rows have been read.
 func HandleSampled(t *txn.Txn, e event.Sampled) error {
@@ -111,10 +83,7 @@ func engageGuards(t *txn.Txn, system string, s *model.Sample) error {
 			return err
 		}
 	}
-	if isEmptied(s, rows, inactive) && t.Config.Systems[system].Brakes[model.BrakeDeleteOut] == 0 {
-		return EngageOutgoing(t, system, model.BrakeDeleteOut)
-	}
-	return nil
+	return askIfMostAreAbsent(t, system, int64(s.Absent))
 }
 
 // EngageOutgoing engages a brake of a table as a guard. It does nothing for BrakeDeleteOut if the system does not send deletes

@@ -139,15 +139,8 @@ func (r Shadows) Compare(keys []connectors.Key, results []connectors.ReadResult)
 	return s, err
 }
 
-// CountUnlinked implements systemio.Shadows.
-func (r Shadows) CountUnlinked(keys []connectors.Key) (n int, err error) {
-	err = r.Engine.View(func(tx store.Tx) error {
-		linked, err := shadow.LinkedRecords(tx, r.System, keys)
-		n = len(keys) - len(linked)
-		return err
-	})
-	return n, err
-}
+// GuardsDeletes implements systemio.Shadows.
+func (r Shadows) GuardsDeletes() bool { return r.Engine.Core().GuardsDeletes(r.System) }
 
 // GuardsEdits implements systemio.Shadows.
 func (r Shadows) GuardsEdits() bool { return r.Engine.Core().GuardsEdits(r.System) }

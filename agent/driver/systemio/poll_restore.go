@@ -61,7 +61,7 @@ func (l *Poller) reportRollback(ctx context.Context, detector RestoreDetector) e
 	if err != nil || found == nil {
 		return l.asConnectorError(err)
 	}
-	l.config.Log.Info("the database may have gone back in time; comparing all rows with what was synced", "failover", found.Failover)
+	l.config.Log.Info("the database may have gone back in time; comparing all rows with what was synced", "failover", found.Failover, "replaced", found.Replaced)
 	l.relist.Store(true)
 	l.config.Listed.clear()
 	err = l.config.Engine.StepAll(func(now int64) event.Event {

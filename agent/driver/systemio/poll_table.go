@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -45,9 +44,8 @@ type Shadows interface {
 	SampleKeys() ([]connectors.Key, error)
 	// Compare is core.CompareSample.
 	Compare(keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error)
-	// CountUnlinked returns how many of keys are not linked.
-	CountUnlinked(keys []connectors.Key) (int, error)
-	// GuardsEdits is model.Config.GuardsEdits, and IsGuardReading is waits.IsGuardReading.
+	// GuardsDeletes and GuardsEdits are the methods of model.Config, and IsGuardReading is waits.IsGuardReading.
+	GuardsDeletes() bool
 	GuardsEdits() bool
 	IsGuardReading() (bool, error)
 	// IsCheckingRestore reports whether the core waits for event.RestoreChecked.
@@ -73,53 +71,42 @@ func (l *Poller) sample(ctx context.Context) (model.Sample, error) {
 			return model.Sample{}, l.asConnectorError(r.Err)
 		}
 	}
-	s, err := l.config.Shadows.Compare(keys, results)
-	if err == nil && 2*s.Preexisting > s.Size {
-		s.New, err = countNewRows(ctx, l)
+	return l.config.Shadows.Compare(keys, results)
+}
+
+// sampleAndCount is sample, and also counts the absent rows if they may be a mass loss. It first gives such a table the time to
+// be loaded again.
+func sampleAndCount(ctx context.Context, l *Poller) (model.Sample, error) {
+	s, err := l.sample(ctx)
+	checker, canCount := l.config.Connector.(connectors.AbsenceChecker)
+	if err != nil || !canCount || !s.MayShowMassLoss() || !l.config.Shadows.GuardsDeletes() {
+		return s, err
 	}
+	absent, err := l.findAbsent(ctx, checker)
+	if err != nil {
+		return s, err
+	}
+	absent, err = l.awaitReload(ctx, checker, absent)
+	s.Absent = len(absent)
 	return s, err
 }
 
-// countNewRows returns model.Sample.New.
-func countNewRows(ctx context.Context, l *Poller) (int, error) {
-	page, err := l.config.Connector.Scan(ctx, connectors.Query{Limit: model.SampleSize, Select: l.config.Select()})
-	if err != nil {
-		return 0, l.asConnectorError(err)
+// awaitReload waits until no more of the absent keys come back, and returns the rest. It returns none if ctx ends.
+func (l *Poller) awaitReload(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key) (_ []connectors.Key, err error) {
+	for before := 0; len(keys) != before && len(keys) > 0; {
+		if before = len(keys); !retry.Sleep(ctx, reloadWait) {
+			return nil, nil
+		}
+		if keys, err = l.absent(ctx, checker, keys); err != nil {
+			return nil, err
+		}
 	}
-	return l.config.Shadows.CountUnlinked(lists.Map(page.Items, func(item connectors.Item) connectors.Key { return item.Key }))
-}
-
-// sampleAfterReload is sample, but gives a table that seems emptied the time to be loaded again. Rows that disappear
-// in that time belong to later statements, so it returns the sample with fewer missing rows.
-func sampleAfterReload(ctx context.Context, l *Poller) (model.Sample, error) {
-	first, err := l.sample(ctx)
-	if err != nil {
-		return first, err
-	}
-	if first.Size == 1 || 2*(first.Old+first.Preexisting) <= first.Size || !retry.Sleep(ctx, reloadWait) {
-		return first, nil
-	}
-	second, err := l.sample(ctx)
-	if second.Missing > first.Missing {
-		first.New = max(first.New, second.New)
-		return first, err
-	}
-	return second, err
-}
-
-// mayBeAccident reports whether so many rows were deleted that the table must be sampled. In a small table, that
-// takes all rows.
-func (l *Poller) mayBeAccident(deleted int) (bool, error) {
-	if deleted == 0 || deleted >= minBulkDeletes {
-		return deleted > 0, nil
-	}
-	keys, err := l.config.Shadows.SampleKeys()
-	return deleted >= len(keys), err
+	return keys, nil
 }
 
 // reportSample passes the core a sample, if that may engage a guard.
 func (l *Poller) reportSample(s model.Sample) error {
-	if s.Missing+s.Changed == 0 {
+	if s.Absent+s.Changed == 0 {
 		return nil
 	}
 	defer retry.Wake(l.guardNow)
@@ -146,6 +133,7 @@ func WatchGuards(ctx context.Context, l *Poller) error {
 			select {
 			case <-ctx.Done():
 			case <-l.guardNow:
+			case <-time.After(l.config.Poll): // the count of deletes engages a guard without a sample
 			}
 			began = l.config.Now()
 			continue
@@ -189,13 +177,10 @@ func (l *Poller) screenPage(ctx context.Context, p *progress, page *connectors.P
 			deleted++
 		}
 	}
-	many, err := l.mayBeAccident(deleted)
-	if err != nil {
-		return err
-	}
+	many := deleted >= minBulkDeletes && l.config.Shadows.GuardsDeletes()
 	seen := bulk{deletes: p.sampled.deletes || many, changes: p.sampled.changes || len(page.Items)-deleted >= minBulkChanges && l.config.Shadows.GuardsEdits()}
 	if seen != p.sampled {
-		s, err := sampleAfterReload(ctx, l)
+		s, err := sampleAndCount(ctx, l)
 		if err != nil {
 			return err
 		}
@@ -236,14 +221,13 @@ func (l *Poller) keepsKeys(ctx context.Context, space string) bool {
 		return cached.kept
 	}
 	s, err := l.sample(ctx)
-	if !known && (err != nil || s.SharesKeys && s.LacksMostRows()) && retry.Sleep(ctx, reloadWait) {
+	if !known && err != nil && retry.Sleep(ctx, reloadWait) {
 		s, err = l.sample(ctx)
 	}
 	if err != nil {
 		return false // the record is held if it has changed, until it is read again
 	}
-	// Only a reload that follows at once may change all values. Later rows may be those that an application adds one by one.
-	next := keptKeys{kept: s.KeepsKeys(space) || !known && s.IsReloaded(space)}
+	next := keptKeys{kept: s.KeepsKeys(space)}
 	if !next.kept && s.LacksMostRows() {
 		next.until = l.config.Now().Add(reloadWait)
 	}
@@ -282,7 +266,7 @@ func (l *Poller) WatchDeletes(ctx context.Context) error {
 		absent, err := l.findAbsent(ctx, checker)
 		pause := checkPauseFactor * l.config.Now().Sub(began)
 		if err == nil && len(absent) > 0 {
-			err = l.reportAbsent(ctx, checker, absent, restored, rewritten)
+			err = l.reportAbsent(ctx, checker, absent, restored)
 		}
 		if err == nil {
 			err = l.endRestoreCheck(ctx, began.UnixMilli())
@@ -334,14 +318,10 @@ func (l *Poller) absent(ctx context.Context, checker connectors.AbsenceChecker, 
 }
 
 // reportAbsent waits until no more of the keys come back, and passes the core the rest.
-func (l *Poller) reportAbsent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key, restored, rewritten bool) (err error) {
-	for before := 0; len(keys) != before; {
-		if before = len(keys); !retry.Sleep(ctx, reloadWait) {
-			return nil
-		}
-		if keys, err = l.absent(ctx, checker, keys); err != nil {
-			return err
-		}
+func (l *Poller) reportAbsent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key, restored bool) error {
+	keys, err := l.awaitReload(ctx, checker, keys)
+	if err != nil || ctx.Err() != nil {
+		return err
 	}
 	if err := l.detectRestore(ctx, nil); err != nil {
 		return err
@@ -349,14 +329,14 @@ func (l *Poller) reportAbsent(ctx context.Context, checker connectors.AbsenceChe
 	l.reporting.Lock()
 	defer l.reporting.Unlock()
 	defer retry.Wake(l.guardNow) // the core may also doubt a few of the keys
-	if many, err := l.mayBeAccident(len(keys)); err != nil {
-		return err
-	} else if many {
+	if len(keys) >= model.MinMassLoss && l.config.Shadows.GuardsDeletes() {
 		s, err := l.sample(ctx)
 		if err != nil {
 			return err
 		}
-		s.Truncated = rewritten || l.rewritten.Load()
+		if s.MayShowMassLoss() { // otherwise a restore or another side's deletes may explain the keys
+			s.Absent = len(keys)
+		}
 		if err := l.reportSample(s); err != nil {
 			return err
 		}

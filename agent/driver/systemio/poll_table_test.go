@@ -39,7 +39,7 @@ func (reloadedTable) Recovery() (model.Recovery, error) { return model.Recovery{
 
 func (reloadedTable) Position() (model.Position, error) { return model.Position{}, nil }
 
-func (reloadedTable) CountUnlinked([]connectors.Key) (int, error) { return 0, nil }
+func (reloadedTable) GuardsDeletes() bool { return true }
 
 func (reloadedTable) GuardsEdits() bool { return true }
 

@@ -29,6 +29,7 @@ const (
 	Forgotten  Event = "r" // the release of a hold is forgotten
 	ErasureDue Event = "e" // an erasure is checked again
 	Expired    Event = "x" // a deleted record is erased; the order is the time of the delete
+	Unasked    Event = "o" // no question can be about a table's sent delete any more; the order is as for Expired
 )
 
 // The events of another record, which is the target.
@@ -84,6 +85,14 @@ func (u Until) From(tx store.Tx, order uint64, n int) ([]Wait, error) {
 		rows = rows.From(table.Waits.At(u.Owner, string(u.Event), u.Target, table.Number(order)).Key())
 	}
 	return list(tx, rows, n)
+}
+
+// Each calls fn for the waits for u from an order on, in their order. fn may return store.ErrStop.
+func (u Until) Each(tx store.Tx, order uint64, fn func(Wait) error) error {
+	rows := table.Waits.Range(u.Owner, string(u.Event), u.Target).From(table.Waits.At(u.Owner, string(u.Event), u.Target, table.Number(order)).Key())
+	return rows.Scan(tx, func(key table.Key, m *agentv1.Wait) error {
+		return fn(Wait{key.Text(2), key.Number(3), key.Text(4), m})
+	})
 }
 
 // FirstOfAnyTarget is like First, and ignores u.Target.

@@ -108,6 +108,10 @@ func doRoutineWork(t *testing.T, tables []*table, a, b *site) {
 		a.exec(fmt.Sprintf(`UPDATE visits SET seconds = -1 WHERE id = %d`, id))
 	}
 	a.exec(`CREATE TEMPORARY TABLE saved AS SELECT * FROM customer_tags WHERE customer_id > 8; TRUNCATE customer_tags; INSERT INTO customer_tags SELECT * FROM saved`)
+	a.await("the approval of the reload", "<nil>", func() string {
+		_, err := a.agent.Try("inbox", "resolve", "brake.restored", "approve")
+		return fmt.Sprint(err)
+	})
 	awaitEqual(t, "routine work", tables, a, b)
 
 	b.exec(`INSERT INTO "größen" VALUES ('S', 47)`)

@@ -36,6 +36,7 @@ type ledger struct {
 	t      *testing.T
 	mu     sync.Mutex
 	tables map[string]map[int][2]int // x and y, by table and id
+	asked  map[string]int            // the questions that await has answered, by record type
 }
 
 func (l *ledger) commit(s *site, table, statement string, apply func(rows map[int][2]int)) {
@@ -84,7 +85,7 @@ func (l *ledger) await(a, b *site, tables ...string) {
 	for _, table := range tables {
 		for _, s := range []*site{a, b} {
 			s.await("rows of "+table+" that differ from the ledger", "0", func() string {
-				wantNoAlert(a)
+				a.answerAlways(l.asked)
 				l.mu.Lock()
 				missing := maps.Clone(l.tables[table])
 				l.mu.Unlock()
@@ -100,14 +101,6 @@ func (l *ledger) await(a, b *site, tables ...string) {
 				return strconv.Itoa(len(missing) + extra)
 			})
 		}
-	}
-}
-
-// wantNoAlert fails if the agent has ever engaged a brake or opened a hold that needs a person.
-func wantNoAlert(s *site) {
-	s.t.Helper()
-	if log := s.agent.Log(); strings.Contains(log, brakeEngaged) || strings.Contains(log, "opened a hold") {
-		s.t.Fatalf("a person was needed:\n%s%s", s.reportHolds(), s.agent.LogTail())
 	}
 }
 
@@ -133,20 +126,24 @@ func repeat(t *testing.T, interval time.Duration, f func(n int)) (stop func()) {
 	return stop
 }
 
-// A day of an ordinary application, compressed into a minute, needs no person and loses no write.
+// A day of an ordinary application, compressed into a minute, loses no write. Its queue and its nightly reload ask once, and
+// its sessions were named in the setup.
 func TestOrdinaryDay(t *testing.T) {
 	for _, kind := range []string{postgres, mysql} {
 		t.Run(kind, func(t *testing.T) {
 			const sessions, logins, accounts, scores = 100, 1200, 100, 2000
-			tables := []string{"sessions", "jobs", "accounts", "scores"}
+			tables := []string{"sessions", "jobs", "accounts", "scores", "prices"}
 			a, b := newSite(t, "acme", kind), newSite(t, "globex", kind)
-			l := &ledger{t: t, tables: map[string]map[int][2]int{}}
+			l := &ledger{t: t, tables: map[string]map[int][2]int{}, asked: map[string]int{}}
 			a.administer(createTables(tables...))
 			schema := a.tables()
 			l.insert(a, "sessions", 0, sessions)
 			l.insert(a, "accounts", 0, accounts)
 			l.insert(a, "scores", 0, scores)
-			onOneAgent(a, b, "")
+			l.insert(a, "prices", 0, 50)
+			a.install(b)
+			a.hasBothSides = true
+			createSync(a, b, a.name, b.name, "--always-allow", "sessions")
 			l.await(a, b, tables...)
 
 			// Both sides update the same accounts all day, 20 times a second. Every other update is of one hot account.
@@ -198,13 +195,27 @@ func TestOrdinaryDay(t *testing.T) {
 				l.await(a, b, "scores")
 			}
 
+			// Two nights in a row, a job loads the prices anew.
+			for night := range 2 {
+				rows := 40 - 10*night
+				l.commit(a, "prices", a.reloadSQL("prices", strings.TrimSuffix(insertRows("prices", 20*night, rows), ";\n")), func(all map[int][2]int) {
+					clear(all)
+					for i := range rows {
+						all[20*night+i] = [2]int{}
+					}
+				})
+				l.await(a, b, "prices")
+			}
+
 			for _, stop := range busy {
 				stop()
 			}
 			l.await(a, b, tables...)
 			awaitEqual(t, "the end of the day", schema, a, b)
 			a.agent.CheckInSync()
-			wantNoAlert(a)
+			if want := map[string]int{"job": 1, "price": 1}; !maps.Equal(l.asked, want) {
+				t.Errorf("the questions by table are %v, want %v", l.asked, want)
+			}
 		})
 	}
 }

@@ -59,7 +59,7 @@ func TestMassEditTowardAPartner(t *testing.T) {
 		t.Errorf("the brake has engaged %d times, want 3", n)
 	}
 
-	// The rows of the first load are long-lived at the partner too. The guard ends when they are back.
+	// The partner has a guard too. The guard ends when they are back.
 	b.exec("CREATE TABLE saved AS SELECT * FROM scores; DELETE FROM scores")
 	b.awaitBrakes("score delete_out 2000")
 	b.exec("INSERT INTO scores (id, x, y) SELECT id, x, y FROM saved")

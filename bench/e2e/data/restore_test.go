@@ -312,9 +312,13 @@ func TestRestoreOfAWholeSchema(t *testing.T) {
 func TestEmptiedTablesAreFilledFromThePartner(t *testing.T) {
 	t.Parallel()
 	forEachSmallShop(t, func(t *testing.T, tables []*table, a, b *site) {
+		for id := 10; id < 25; id++ { // the posts are then enough to ask, and the authors are not
+			a.exec(fmt.Sprintf(`INSERT INTO posts VALUES (%d, 6, 'more')`, id))
+		}
+		awaitEqual(t, "more posts", tables, a, b)
 		before := b.contents(tables, false)
 		a.exec(`DELETE FROM posts; DELETE FROM authors`)
-		a.awaitBrakes("author delete_out 6", "post delete_out 5")
+		a.awaitBrakes("post delete_out 20")
 		a.entente("inbox", "resolve", "brake.delete_out", "reject")
 		awaitEqual(t, "discard", tables, a, b)
 		b.wantContents("discard", tables, before)
@@ -327,17 +331,13 @@ func TestEmptiedTablesAreFilledFromThePartner(t *testing.T) {
 func TestSmallTableIsEmptied(t *testing.T) {
 	t.Parallel()
 	forEachSmallShop(t, func(t *testing.T, tables []*table, a, b *site) {
-		a.exec(`DELETE FROM roles WHERE id = 3; DELETE FROM cart`)
-		awaitEqual(t, "ordinary deletes", tables, a, b)
-		before, want := b.contents(tables, false), []string{"country delete_out 6"}
-		a.exec(`DELETE FROM countries`)
-		if a.kind != sqlite { // which has no TRUNCATE
-			a.exec(`TRUNCATE roles`)
-			want = append(want, "role delete_out 2")
-		}
-		a.awaitBrakes(want...)
+		a.exec(`DELETE FROM roles WHERE id = 3; DELETE FROM cart; DELETE FROM countries`)
+		awaitEqual(t, "fewer than 20 deletes", tables, a, b)
+		before := b.contents(tables, false)
+		a.exec(a.reloadSQL("roles", "SELECT 1"))
+		a.awaitBrakes("role restored 2")
 		b.wantContents("before the decision", tables, before)
-		a.entente("inbox", "resolve", "brake.delete_out", "approve")
+		a.entente("inbox", "resolve", "brake.restored", "approve")
 		awaitEqual(t, "release", tables, a, b)
 	})
 }

@@ -2,7 +2,13 @@
 
 package data_test
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
+)
 
 // forEachOrderTable runs f for each kind of server at the site a, once b has a copy of its 30 orders with generated ids.
 // truncate empties the table, and lets its ids begin at 1 again.
@@ -25,21 +31,27 @@ func forEachOrderTable(t *testing.T, f func(f *failover, truncate string)) {
 func TestNewRowAfterTruncateOverwritesNoOldRow(t *testing.T) {
 	forEachOrderTable(t, func(f *failover, truncate string) {
 		f.a.exec(truncate + insertOrders(1, "new"))
-		f.a.awaitOutput("this id was used twice", 1, "status", "--details")
-		f.a.awaitOutput("29 rows were deleted", 1, "inbox", "--kind=approval")
+		f.a.awaitBrakes("order restored 30")
 		f.b.awaitOrders(30, "here = 'first'")
-		f.a.entente("inbox", "resolve", "brake.delete_out", "reject")
-		f.a.awaitOrders(29, "here = 'first'")
-		f.a.exec("UPDATE orders SET id = 100 WHERE id = 1")
+		f.a.exec("UPDATE orders SET id = 100 WHERE id = 1") // to keep both rows
+		f.b.awaitOrders(1, "id = 100")
+		f.a.await("held rows that are missing", "30", func() string {
+			holds, _ := f.a.agent.API().Holds(t.Context(), nil) // an error shows as no holds
+			return fmt.Sprint(len(lists.Filter(holds, func(h *adminv1.Hold) bool { return h.Field == "" })))
+		})
+		f.a.entente("inbox", "resolve", "brake.restored", "reject")
 		f.awaitCounts(map[string]int{"here = 'first'": 30, "here = 'new'": 1})
 		f.wantInSync()
 	})
 }
 
-func TestTableThatIsRebuiltWithNewValuesNeedsNoPerson(t *testing.T) {
+func TestSeedRowsWithTheOldIDsAreRejected(t *testing.T) {
 	forEachOrderTable(t, func(f *failover, truncate string) {
-		f.a.exec(truncate + insertOrders(30, "rebuilt"))
-		f.awaitCounts(map[string]int{"here = 'rebuilt'": 30})
+		f.a.exec(truncate + insertOrders(24, "seed"))
+		f.a.awaitBrakes("order restored 30")
+		f.b.awaitOrders(30, "here = 'first'")
+		f.a.entente("inbox", "resolve", "brake.restored", "reject")
+		f.awaitCounts(map[string]int{"here = 'first'": 30, "true": 30})
 		f.wantInSync()
 	})
 }
@@ -52,8 +64,8 @@ func TestGuardCoversARowThatEntenteHasInsertedAgain(t *testing.T) {
 		f.b.exec("INSERT INTO orders VALUES (7, 'again', 'first')")
 		f.a.awaitOrders(30, "true")
 		f.a.exec(truncate)
-		f.a.awaitOutput("30 rows were deleted", 1, "inbox", "--kind=approval")
-		f.a.entente("inbox", "resolve", "brake.delete_out", "reject")
+		f.a.awaitBrakes("order restored 30")
+		f.a.entente("inbox", "resolve", "brake.restored", "reject")
 		f.awaitCounts(map[string]int{"true": 30})
 		f.wantInSync()
 	})

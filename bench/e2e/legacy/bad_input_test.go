@@ -69,7 +69,7 @@ func TestEmptiedTablesAreHeld(t *testing.T) {
 			w.wantKept(s.other, before)
 
 			s.exec(truncate)
-			w.awaitHolds(s, map[string]int{"brake.delete_out": orders})
+			w.awaitHolds(s, map[string]int{"brake.restored": orders})
 			w.wantKept(s.other, before)
 		})
 	}

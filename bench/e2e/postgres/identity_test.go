@@ -76,6 +76,7 @@ func TestReusedKeyIsHeld(t *testing.T) {
 		p.acme.exec(`TRUNCATE customers, stock RESTART IDENTITY;
 			INSERT INTO customers (name, seats, tags) VALUES ('ann', 2, '{a}'), ('zed', 99, NULL), ('cy', 7, NULL);
 			INSERT INTO stock VALUES ('east', 'a', 'B2', 10)`)
+		p.await("the approval of the changed stock", func() bool { return approveReload(p.T, p.acme.agent.Admin()) })
 		holds := p.awaitHolds("2 record.key_reused", "3 record.key_reused")
 		p.globex.exec("UPDATE customers SET active = true")
 		p.await("the other rows to sync", func() bool {
@@ -115,6 +116,7 @@ func TestOwnInsertUnderAReusedKey(t *testing.T) {
 	inEachMode(t, func(p *pair) {
 		p.acme.exec("TRUNCATE customers RESTART IDENTITY")
 		p.globex.exec("INSERT INTO customers (name) VALUES ('dee')")
+		p.await("the approval of the missing rows", func() bool { return approveReload(p.T, p.acme.agent.Admin()) })
 		p.awaitHolds(" record.replaced")
 		p.await("bob and cy to be deleted", func() bool { return p.globex.count("SELECT count(*) FROM customers") == 2 })
 		p.globex.exec("UPDATE customers SET seats = length(name) * 10 + (name = 'dee')::int")

@@ -27,7 +27,7 @@ func withRows(t *testing.T, customers, stock int, test func(*pair)) {
 
 func TestRewritesKeepSyncing(t *testing.T) {
 	withRows(t, 500, 0, func(p *pair) {
-		for _, rewrite := range []string{
+		for i, rewrite := range []string{
 			"ALTER TABLE customers ALTER seats TYPE bigint",
 			"CLUSTER customers USING customers_pkey",
 			`CREATE TABLE copy (LIKE customers INCLUDING ALL); INSERT INTO copy OVERRIDING SYSTEM VALUE SELECT * FROM customers;
@@ -38,6 +38,12 @@ func TestRewritesKeepSyncing(t *testing.T) {
 			for id := 1; id <= 100; id++ {
 				p.acme.exec("UPDATE customers SET seats = seats + 1 WHERE id = $1", id)
 			}
+			p.await("the edits", func() bool {
+				if i == 2 { // edits that come before the comparison of a replaced table count as part of its reload
+					approveReload(t, p.acme.agent.Admin())
+				}
+				return p.globex.count("SELECT sum(seats) FROM customers") == 500*501/2+100*(i+1)
+			})
 			p.converge()
 		}
 		p.want("SELECT sum(seats) FROM customers", 500*501/2+300)
@@ -49,6 +55,7 @@ func TestTruncateAndReload(t *testing.T) {
 		p.acme.exec("TRUNCATE stock")
 		time.Sleep(time.Second)
 		p.acme.exec("INSERT INTO stock SELECT 'east', n, CASE WHEN n <= 10 THEN 'B2' ELSE 'A1' END, 1 FROM generate_series(1, 70) n")
+		p.await("the approval", func() bool { return approveReload(t, p.acme.agent.Admin()) })
 		p.converge()
 		p.want("SELECT count(*) + count(*) FILTER (WHERE shelf = 'B2') FROM stock", 80)
 		if written := p.globex.status().Systems[1].Written; written > 100+10+30 {

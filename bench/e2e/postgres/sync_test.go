@@ -108,9 +108,7 @@ func TestDifferentDefinitions(t *testing.T) {
 
 	// A truncated table may be an accident, so its deletes need approval.
 	p.globex.exec("TRUNCATE stock")
-	p.await("the brake", func() bool { return p.globex.status().Holds == 1 })
-	_, err := p.globex.agent.Admin().ResolveItems(t.Context(), "brake.delete_out", &adminv1.ResolveInboxItemRequest{Action: admin.Approve})
-	must(t, err)
+	p.await("the approval", func() bool { return approveReload(t, p.globex.agent.Admin()) })
 	p.await("the truncated row to be deleted", func() bool { return p.acme.count("SELECT count(*) FROM stock") == 0 })
 	if got := p.acme.count("SELECT count(*) FROM customers WHERE seats = 4"); got != 1 {
 		t.Error("acme lost its edit")
@@ -154,4 +152,11 @@ func TestConcurrentEditsOfDifferentColumns(t *testing.T) {
 	must(t, tx.Commit(t.Context()))
 	p.converge()
 	p.want("SELECT count(*) FROM customers WHERE seats = -1 AND balance = -1", 100)
+}
+
+// approveReload approves the changes of a truncated or replaced table, and reports whether there was such a question.
+func approveReload(t *testing.T, api *admin.API) bool {
+	t.Helper()
+	_, err := api.ResolveItems(t.Context(), "brake.restored", &adminv1.ResolveInboxItemRequest{Action: admin.Approve})
+	return err == nil
 }

@@ -203,6 +203,6 @@ func testPair(server *mysqltest.Server, acme, globex *site) {
 	acme.exec("TRUNCATE order_lines")
 	acme.await((*site).holds, "10 record.key_reused, 13 record.key_reused")
 	acme.exec("SET foreign_key_checks = 0; TRUNCATE orders; SET foreign_key_checks = 1; UPDATE customers SET name = 'Bobby' WHERE name = 'Bob'")
-	acme.await((*site).holds, "10 brake.delete_out, 13 brake.delete_out")
+	acme.await((*site).holds, "10 brake.restored, 13 brake.restored")
 	globex.await((*site).lines, strings.Replace(kept, "Bob", "Bobby", 1))
 }

@@ -139,6 +139,7 @@ type Layout struct {
 	// Contents is a digest that changes when rows may have changed without being listed: the table
 	// was replaced or rewritten, or lost a column, or an enum's labels or the filter changed.
 	Contents string
+	Storage  Storage
 	// HasCorrelations means that the correlations table exists.
 	HasCorrelations bool
 	Triggers        Triggers

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,6 +40,8 @@ type markState struct {
 	Highest int64  `json:"highest"`            // 0 if the database is not known to have a mark
 	Server  string `json:"server,omitempty"`   // "" if it is not known
 	LastKey int64  `json:"last_key,omitempty"` // see KeySequence
+	// Rows is where the table's rows were when they were last known not to be replaced.
+	Rows storedRows `json:"rows,omitzero"`
 }
 
 // marks is what a table knows about its mark.
@@ -52,7 +55,9 @@ type marks struct {
 	lost        int64                 // Rollback.Lost of the last rollback
 	due         bool                  // the agent has seen changes since Highest was written
 	pausedUntil time.Time
-	dropped     bool // see NoteDropped
+	dropped     bool    // see NoteDropped
+	replaced    bool    // the table was truncated or replaced, and AcceptRollback was not called since
+	compared    *Layout // the last layout whose Storage was compared with Rows
 }
 
 func (t *Table[L]) markKey() string { return t.StateKey + "_mark" }
@@ -85,7 +90,7 @@ func parseMark(entry string) int64 {
 // saveMarks stores the state if it is new. The caller holds t.marks.mu.
 func (t *Table[L]) saveMarks() error {
 	m := &t.marks
-	if m.markState == m.saved {
+	if reflect.DeepEqual(m.markState, m.saved) {
 		return nil
 	}
 	if err := connectors.StoreJSON(t.Env.State, t.markKey(), m.markState); err != nil {
@@ -146,7 +151,7 @@ func (t *Table[L]) noteCommit(id string, l *Layout, lastKey int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if mark := parseMark(id); mark > max(m.Highest, m.lost) {
-		m.markState = markState{Highest: mark, Server: l.Server, LastKey: cmp.Or(lastKey, m.LastKey)}
+		m.Highest, m.Server, m.LastKey = mark, l.Server, cmp.Or(lastKey, m.LastKey)
 		m.recent = append(m.recent[max(0, len(m.recent)-maxRecentMarks):], mark)
 	}
 	_ = t.saveMarks() // FindRollback tries again and reports the error
@@ -160,8 +165,8 @@ func (t *Table[L]) NoteDropped() {
 	t.marks.dropped = true
 }
 
-// FindRollback returns nil unless the table may have gone back to a state before a write or a call of MarkSynced. It returns a
-// result until AcceptRollback is called. suspected means that the server was replaced. Changes that have no mark yet may then be
+// FindRollback returns nil unless the table may have gone back to a state before a write or a call of MarkSynced, or
+// was truncated or replaced. It returns a result until AcceptRollback is called. suspected means that the server was replaced. Changes that have no mark yet may then be
 // lost, so the result is nil only if the table has no marks at all.
 func (t *Table[L]) FindRollback(ctx context.Context, suspected bool) (*connectors.Rollback, error) {
 	const op = "look for a restore of"
@@ -169,24 +174,35 @@ func (t *Table[L]) FindRollback(ctx context.Context, suspected bool) (*connector
 	if err != nil {
 		return nil, t.Fail(op, err)
 	}
+	l, err := t.Layout(ctx, nil)
+	if err != nil {
+		return nil, t.Fail(op, err)
+	}
 	m := &t.marks
 	m.mu.Lock()
-	dropped, server, recent, err := m.dropped, m.Server, m.recent, t.saveMarks()
+	m.compareStorage(l.Base())
+	dropped, replaced, server, recent, err := m.dropped, m.replaced, m.Server, m.recent, t.saveMarks()
 	m.mu.Unlock()
 	if err != nil {
 		return nil, t.Fail(op, err)
 	}
-	if kept >= highest && !dropped && (!suspected || highest == 0) {
+	hasMark := kept >= highest && (!suspected || highest == 0)
+	if hasMark && !dropped && !replaced {
 		return nil, nil //nolint:nilnil // no rollback is the usual result
 	}
-	l, err := t.Reload(ctx)
-	if err != nil {
+	if l, err = t.Reload(ctx); err != nil {
 		return nil, t.Fail(op, err)
 	}
-	if dropped && kept >= highest { // the table was restored, but its mark was not
-		kept = 0
+	m.mu.Lock()
+	m.compareStorage(l.Base())
+	m.mu.Unlock()
+	r := &connectors.Rollback{Lost: max(highest+1, t.Env.Now().UnixMilli()), Replaced: hasMark}
+	if r.Replaced {
+		return r, nil
 	}
-	r := &connectors.Rollback{Kept: min(kept, highest), Lost: max(highest+1, t.Env.Now().UnixMilli())}
+	if !dropped || kept < highest { // otherwise the table was restored, but its mark was not
+		r.Kept = min(kept, highest)
+	}
 	r.Failover = !dropped && (suspected || server != "" && l.Base().Server != server)
 	if i, found := slices.BinarySearch(recent, kept); found && i+1 < len(recent) {
 		r.FirstLost = recent[i+1]
@@ -201,6 +217,9 @@ func (t *Table[L]) AcceptRollback(ctx context.Context, r *connectors.Rollback) e
 	if err != nil {
 		return t.Fail("accept the restore of", err)
 	}
+	if r.Replaced { // a reload may be about to take the same keys from the sequence
+		known.LastKey = 0
+	}
 	if err := t.skipKeys(ctx, known.LastKey); err != nil { // the check of the sequences reports it if that matters
 		t.Env.Log.Warn("cannot advance the sequence past the ids that were used before the database went back in time",
 			"table", t.Name, "reason", t.exec.Classify(err).Err.Message)
@@ -209,6 +228,12 @@ func (t *Table[L]) AcceptRollback(ctx context.Context, r *connectors.Rollback) e
 	m := &t.marks
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.replaced = false; m.compared != nil {
+		m.Rows = storedRowsOf(m.compared)
+	}
+	if r.Replaced && !m.dropped { // the mark stays valid
+		return t.Fail("accept the restore of", t.saveMarks())
+	}
 	m.Highest, m.lost, m.dropped, m.due = 0, r.Lost, false, true
 	if m.pausedUntil = (time.Time{}); !r.Failover {
 		m.pausedUntil = t.Env.Now().Add(markPauseAfterRestore)

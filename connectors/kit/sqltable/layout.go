@@ -105,6 +105,11 @@ func (db *DB) loadLayout(ctx context.Context, s Session, scope Scope) (*Layout, 
 			return nil, err
 		}
 	}
+	if file, err := db.storageFile(ctx, s, d, l.keySpace); err != nil {
+		return nil, err
+	} else if file != "" {
+		l.Storage.Files = []string{file}
+	}
 	l.skipsTriggers = scope.Triggers != sqlkit.TriggersRun
 	if l.Triggers, err = db.dialect.Triggers(ctx, s, d, !l.skipsTriggers); err != nil {
 		return nil, err
@@ -116,6 +121,20 @@ func (db *DB) loadLayout(ctx context.Context, s Session, scope Scope) (*Layout, 
 	l.version = sqlkit.Digest(definition...)
 	l.Contents = sqlkit.Digest(l.Table, l.version, l.KeyList(), scope.Filter, l.keySpace)
 	return l, nil
+}
+
+// A StorageReader is a Dialect that can tell when a table was replaced, although it has no key spaces.
+type StorageReader interface {
+	// StorageFile returns the table's entry for sqlkit.Storage.Files.
+	StorageFile(ctx context.Context, s Session, d *Definition) (string, error)
+}
+
+// storageFile returns the entry for sqlkit.Storage.Files of a table with the given key space, or "" if there is none.
+func (db *DB) storageFile(ctx context.Context, s Session, d *Definition, keySpace string) (string, error) {
+	if reader, ok := db.dialect.(StorageReader); ok {
+		return reader.StorageFile(ctx, s, d)
+	}
+	return keySpace, nil
 }
 
 // keyColumn is a column by which the agent has linked the table's rows.

@@ -63,6 +63,13 @@ func (tx *transaction) SelectChildren(ctx context.Context, child int, parents []
 
 // checkKeySpace must follow a query of the table, which then cannot be truncated before the transaction ends.
 func (tx *transaction) checkKeySpace(ctx context.Context, l *Layout) error {
+	if reader, ok := tx.table.db.dialect.(StorageReader); ok {
+		file, err := reader.StorageFile(ctx, tx.Session, l.Definition)
+		if err == nil && file != l.Storage.Files[0] {
+			return errStaleLayout
+		}
+		return err
+	}
 	if tx.table.scope.StableKeys {
 		return nil
 	}

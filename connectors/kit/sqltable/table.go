@@ -22,7 +22,7 @@ type Scope struct {
 	Refs       []string                     `yaml:"refs" doc:"columns without a foreign key that are synced as references, each as COLUMN=TABLE"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
 	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for Entente's writes; with skip, nothing is written while one would; default skip"`
-	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was emptied or rebuilt, so changed rows do not wait in the inbox"`
+	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was emptied or rebuilt, so no key counts as reused"`
 	FirstName  string                       `yaml:"first_name" setup:"file" doc:"name that a renamed table had when it was first synced; without it, the rename looks like a restore"`
 	// The agent reads these; see package agent/binding/tables.
 	UnsharedColumns []string `yaml:"unshared_columns" setup:"file" doc:"columns that are not reported when they differ from a pact that describes the table"`

@@ -25,7 +25,7 @@ type syncCreation struct {
 	accounts
 	template, label, kind, name, existing, from, pairs               string
 	renumber, try, noStart, skipStatements, public, dryRun, children bool
-	counters                                                         []string
+	counters, alwaysAllow                                            []string
 }
 
 func newSyncCreate() *cobra.Command {
@@ -69,6 +69,7 @@ the console or entente sync invite.`,
 	flags.Bool("all-files", false, display.AllFilesUsage)
 	flags.BoolVar(&f.renumber, "renumber", false, "let each database assign its own ids, and translate the foreign keys")
 	flags.StringSliceVar(&f.counters, "counter", nil, "an integer or decimal column whose changes on both sides add up, such as a balance or stock: `TABLE.COLUMN`")
+	flags.StringSliceVar(&f.alwaysAllow, "always-allow", nil, "a `TABLE` that may be emptied or reloaded without approval, such as a queue")
 	flags.Bool("pass-through", false, passThroughUsage+" (default: for products, stock and contacts)")
 	flags.Bool("send-deletes", false, sendDeletesUsage)
 	flags.Bool("ignore-size", false, "start although the tables seem too large for the disk or a storage limit")
@@ -201,7 +202,7 @@ func hasTitledScope(c *Session, s *display.Sync, one *system) bool {
 
 // change returns the edit of an empty sync that the flags ask for.
 func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.SyncChange, error) {
-	req := &adminv1.SyncChange{Name: f.name, Renumber: f.renumber, Counters: f.counters}
+	req := &adminv1.SyncChange{Name: f.name, Renumber: f.renumber, Counters: f.counters, AlwaysAllow: f.alwaysAllow}
 	kind, err := f.chooseKind(c, systems)
 	if err != nil {
 		return nil, err

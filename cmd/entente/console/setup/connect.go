@@ -48,6 +48,8 @@ type choices struct {
 	Objects web.Field
 	// HasLabels and HasIDs select the controls for tickets and for renumbering.
 	HasLabels, HasIDs bool
+	// HasTables selects the controls for a sync in which any side is a database.
+	HasTables bool
 	// MayPass means that changes may pass between the new sync and others by default.
 	MayPass bool
 }
@@ -166,6 +168,7 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 	ch := &choices{HasLabels: slices.Contains(kinds, builtin.Ticket)}
 	if d.Choices = ch; d.terms == nil {
 		ch.Kinds = kindOptions(kinds, a.Title)
+		ch.HasTables = slices.ContainsFunc(systems, (*adminv1.ConnectorInfo).GetDatabase)
 		ch.HasIDs = !slices.ContainsFunc(systems, func(c *adminv1.ConnectorInfo) bool { return !c.Database })
 	}
 	switch {
@@ -303,7 +306,8 @@ func (d *connectData) request(form *web.Form) (req *adminv1.SyncChange, sides []
 	req = &adminv1.SyncChange{
 		Name: form.Get("name"), Renumber: form.Get("renumber") == "true",
 		Counters: form.Values["counters"], AskCounters: form.Get("counters-shown")+form.Get("prepare") == "",
-		Prepare: adminv1.SyncChange_Prepare(adminv1.SyncChange_Prepare_value[form.Get("prepare")]),
+		AlwaysAllow: strings.Fields(strings.ReplaceAll(form.Get("always_allow"), ",", " ")),
+		Prepare:     adminv1.SyncChange_Prepare(adminv1.SyncChange_Prepare_value[form.Get("prepare")]),
 	}
 	for _, k := range d.Pickers {
 		if !k.IsPartner() {

@@ -34,7 +34,7 @@ const (
 	InboxAction_INBOX_ACTION_ACKNOWLEDGE InboxAction = 3
 	// Save ResolveInboxItemRequest.pairs in the rules, and retry.
 	InboxAction_INBOX_ACTION_PAIR InboxAction = 4
-	// Let a mass change through, or discard it. ALWAYS also saves that such edits of the table need no approval.
+	// Let a mass change through, or discard it. ALWAYS also saves that such changes of the table need no approval.
 	InboxAction_INBOX_ACTION_APPROVE InboxAction = 5
 	InboxAction_INBOX_ACTION_ALWAYS  InboxAction = 6
 	InboxAction_INBOX_ACTION_REJECT  InboxAction = 7
@@ -295,8 +295,10 @@ type InboxItem struct {
 	Reason string `protobuf:"bytes,17,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The actions for the item as a whole.
 	Actions []InboxAction `protobuf:"varint,18,rep,packed,name=actions,proto3,enum=entente.admin.v1.InboxAction" json:"actions,omitempty"`
-	// True if one statement has emptied a table, or has edited most of its rows.
+	// True if a table has lost over half of its rows or was replaced, or if one statement has edited most of its rows.
 	Statement bool `protobuf:"varint,19,opt,name=statement,proto3" json:"statement,omitempty"`
+	// The systems whose rules INBOX_ACTION_ALWAYS changes.
+	AlwaysSystems []string `protobuf:"bytes,40,rep,name=always_systems,json=alwaysSystems,proto3" json:"always_systems,omitempty"`
 	// Problem.subject and Problem.instance, if the item is a problem.
 	Subject  string `protobuf:"bytes,20,opt,name=subject,proto3" json:"subject,omitempty"`
 	Instance string `protobuf:"bytes,21,opt,name=instance,proto3" json:"instance,omitempty"`
@@ -469,6 +471,13 @@ func (x *InboxItem) GetStatement() bool {
 		return x.Statement
 	}
 	return false
+}
+
+func (x *InboxItem) GetAlwaysSystems() []string {
+	if x != nil {
+		return x.AlwaysSystems
+	}
+	return nil
 }
 
 func (x *InboxItem) GetSubject() string {
@@ -1510,7 +1519,7 @@ var File_entente_admin_v1_agent_inbox_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\t\n" +
+	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa9\t\n" +
 	"\tInboxItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x04kind\x18\x02 \x01(\x0e2 .entente.admin.v1.InboxItem.KindR\x04kind\x12@\n" +
@@ -1531,7 +1540,8 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\aexample\x18\x10 \x01(\v2\x1d.entente.admin.v1.InboxRecordR\aexample\x12\x16\n" +
 	"\x06reason\x18\x11 \x01(\tR\x06reason\x127\n" +
 	"\aactions\x18\x12 \x03(\x0e2\x1d.entente.admin.v1.InboxActionR\aactions\x12\x1c\n" +
-	"\tstatement\x18\x13 \x01(\bR\tstatement\x12\x18\n" +
+	"\tstatement\x18\x13 \x01(\bR\tstatement\x12%\n" +
+	"\x0ealways_systems\x18( \x03(\tR\ralwaysSystems\x12\x18\n" +
 	"\asubject\x18\x14 \x01(\tR\asubject\x12\x1a\n" +
 	"\binstance\x18\x15 \x01(\tR\binstance\x12\x18\n" +
 	"\amessage\x18\x16 \x01(\tR\amessage\x12\x16\n" +

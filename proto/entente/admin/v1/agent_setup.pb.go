@@ -1912,6 +1912,9 @@ type SyncChange struct {
 	Counters []string `protobuf:"bytes,40,rep,name=counters,proto3" json:"counters,omitempty"`
 	// Change nothing if there are any Proposal.possible_counters, so that the user can choose.
 	AskCounters bool `protobuf:"varint,41,opt,name=ask_counters,json=askCounters,proto3" json:"ask_counters,omitempty"`
+	// For a new sync: the tables that may be emptied or reloaded without approval, such as queues. Their rules get
+	// brakes: {delete_out: none}.
+	AlwaysAllow []string `protobuf:"bytes,44,rep,name=always_allow,json=alwaysAllow,proto3" json:"always_allow,omitempty"`
 	// Whether changes pass between this sync and the other syncs of the same records, while none has a partner. By
 	// default they do for products, stock and contacts.
 	PassThrough *bool `protobuf:"varint,42,opt,name=pass_through,json=passThrough,proto3,oneof" json:"pass_through,omitempty"`
@@ -2104,6 +2107,13 @@ func (x *SyncChange) GetAskCounters() bool {
 		return x.AskCounters
 	}
 	return false
+}
+
+func (x *SyncChange) GetAlwaysAllow() []string {
+	if x != nil {
+		return x.AlwaysAllow
+	}
+	return nil
 }
 
 func (x *SyncChange) GetPassThrough() bool {
@@ -3964,7 +3974,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd6\b\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf9\b\n" +
 	"\n" +
 	"SyncChange\x121\n" +
 	"\x05sides\x18\x01 \x03(\v2\x1b.entente.admin.v1.SetupSideR\x05sides\x12\x12\n" +
@@ -3991,7 +4001,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x1a\n" +
 	"\brenumber\x18\a \x01(\bR\brenumber\x12\x1a\n" +
 	"\bcounters\x18( \x03(\tR\bcounters\x12!\n" +
-	"\fask_counters\x18) \x01(\bR\vaskCounters\x12&\n" +
+	"\fask_counters\x18) \x01(\bR\vaskCounters\x12!\n" +
+	"\falways_allow\x18, \x03(\tR\valwaysAllow\x12&\n" +
 	"\fpass_through\x18* \x01(\bH\x00R\vpassThrough\x88\x01\x01\x12&\n" +
 	"\fsend_deletes\x182 \x01(\bH\x01R\vsendDeletes\x88\x01\x01\"E\n" +
 	"\aPrepare\x12\x17\n" +

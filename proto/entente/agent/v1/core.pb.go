@@ -379,6 +379,7 @@ type RestoreCheck struct {
 	Compared      bool   `protobuf:"varint,7,opt,name=compared" json:"compared,omitempty"`                             // all rows have been compared
 	Decided       bool   `protobuf:"varint,8,opt,name=decided" json:"decided,omitempty"`                               // all restored tables of the sync have been compared, so ask is final
 	After         []byte `protobuf:"bytes,9,opt,name=after" json:"after,omitempty"`                                    // the last hold to which the decision has been applied
+	Replaced      bool   `protobuf:"varint,40,opt,name=replaced" json:"replaced,omitempty"`                            // see connectors.Rollback
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -481,6 +482,13 @@ func (x *RestoreCheck) GetAfter() []byte {
 		return x.After
 	}
 	return nil
+}
+
+func (x *RestoreCheck) GetReplaced() bool {
+	if x != nil {
+		return x.Replaced
+	}
+	return false
 }
 
 // TablePosition is what the database of a table keeps for the agent. It was true at one moment.
@@ -1713,8 +1721,12 @@ type Brake struct {
 	Count             uint64                 `protobuf:"varint,4,opt,name=count" json:"count,omitempty"` // changes that passed since window_start_millis
 	Limit             uint64                 `protobuf:"varint,5,opt,name=limit" json:"limit,omitempty"` // caches a limit that depends on the number of records; 0 until computed
 	Guard             *Guard                 `protobuf:"bytes,6,opt,name=guard" json:"guard,omitempty"`  // set if one statement in a table engaged the brake, and no hourly limit
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// These three are only for the deletes of a table without an hourly limit.
+	Spans           []*LossSpan `protobuf:"bytes,40,rep,name=spans" json:"spans,omitempty"`                                               // those of the last hour, oldest first
+	RowsLeft        int64       `protobuf:"varint,41,opt,name=rows_left,json=rowsLeft" json:"rows_left,omitempty"`                        // the table's rows after the last delete that was counted
+	AskedFromMillis int64       `protobuf:"varint,42,opt,name=asked_from_millis,json=askedFromMillis" json:"asked_from_millis,omitempty"` // the start of the span that the open question is about; 0 if there is none
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Brake) Reset() {
@@ -1789,6 +1801,88 @@ func (x *Brake) GetGuard() *Guard {
 	return nil
 }
 
+func (x *Brake) GetSpans() []*LossSpan {
+	if x != nil {
+		return x.Spans
+	}
+	return nil
+}
+
+func (x *Brake) GetRowsLeft() int64 {
+	if x != nil {
+		return x.RowsLeft
+	}
+	return 0
+}
+
+func (x *Brake) GetAskedFromMillis() int64 {
+	if x != nil {
+		return x.AskedFromMillis
+	}
+	return 0
+}
+
+// LossSpan counts how many of the rows that a table had at one moment it has lost since.
+type LossSpan struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StartMillis   int64                  `protobuf:"varint,1,opt,name=start_millis,json=startMillis" json:"start_millis,omitempty"`
+	Rows          int64                  `protobuf:"varint,2,opt,name=rows" json:"rows,omitempty"`
+	Lost          int64                  `protobuf:"varint,3,opt,name=lost" json:"lost,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LossSpan) Reset() {
+	*x = LossSpan{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LossSpan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LossSpan) ProtoMessage() {}
+
+func (x *LossSpan) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LossSpan.ProtoReflect.Descriptor instead.
+func (*LossSpan) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *LossSpan) GetStartMillis() int64 {
+	if x != nil {
+		return x.StartMillis
+	}
+	return 0
+}
+
+func (x *LossSpan) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *LossSpan) GetLost() int64 {
+	if x != nil {
+		return x.Lost
+	}
+	return 0
+}
+
 // Guard is the state of a brake that stops the changes of one statement. It is approved if it is reading and not engaged.
 type Guard struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1801,7 +1895,7 @@ type Guard struct {
 
 func (x *Guard) Reset() {
 	*x = Guard{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1813,7 +1907,7 @@ func (x *Guard) String() string {
 func (*Guard) ProtoMessage() {}
 
 func (x *Guard) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1826,7 +1920,7 @@ func (x *Guard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guard.ProtoReflect.Descriptor instead.
 func (*Guard) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Guard) GetReading() bool {
@@ -1862,7 +1956,7 @@ type BackfillTimes struct {
 
 func (x *BackfillTimes) Reset() {
 	*x = BackfillTimes{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +1968,7 @@ func (x *BackfillTimes) String() string {
 func (*BackfillTimes) ProtoMessage() {}
 
 func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +1981,7 @@ func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillTimes.ProtoReflect.Descriptor instead.
 func (*BackfillTimes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BackfillTimes) GetConnectedMillis() int64 {
@@ -1924,7 +2018,7 @@ type DefendedEdit struct {
 
 func (x *DefendedEdit) Reset() {
 	*x = DefendedEdit{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1936,7 +2030,7 @@ func (x *DefendedEdit) String() string {
 func (*DefendedEdit) ProtoMessage() {}
 
 func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1949,7 +2043,7 @@ func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefendedEdit.ProtoReflect.Descriptor instead.
 func (*DefendedEdit) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DefendedEdit) GetOp() *OpID {
@@ -1992,7 +2086,7 @@ type Ancestor struct {
 
 func (x *Ancestor) Reset() {
 	*x = Ancestor{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2004,7 +2098,7 @@ func (x *Ancestor) String() string {
 func (*Ancestor) ProtoMessage() {}
 
 func (x *Ancestor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2017,7 +2111,7 @@ func (x *Ancestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ancestor.ProtoReflect.Descriptor instead.
 func (*Ancestor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Ancestor) GetOp() *OpID {
@@ -2056,7 +2150,7 @@ type FileSum struct {
 
 func (x *FileSum) Reset() {
 	*x = FileSum{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2068,7 +2162,7 @@ func (x *FileSum) String() string {
 func (*FileSum) ProtoMessage() {}
 
 func (x *FileSum) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2081,7 +2175,7 @@ func (x *FileSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSum.ProtoReflect.Descriptor instead.
 func (*FileSum) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FileSum) GetSha256() []byte {
@@ -2132,7 +2226,7 @@ type Recheck struct {
 
 func (x *Recheck) Reset() {
 	*x = Recheck{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2238,7 @@ func (x *Recheck) String() string {
 func (*Recheck) ProtoMessage() {}
 
 func (x *Recheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2251,7 @@ func (x *Recheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recheck.ProtoReflect.Descriptor instead.
 func (*Recheck) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Recheck) GetLastMillis() int64 {
@@ -2202,7 +2296,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2214,7 +2308,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2227,7 +2321,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2283,7 +2377,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2295,7 +2389,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2308,7 +2402,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2385,7 +2479,7 @@ type AttestationState struct {
 
 func (x *AttestationState) Reset() {
 	*x = AttestationState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2491,7 @@ func (x *AttestationState) String() string {
 func (*AttestationState) ProtoMessage() {}
 
 func (x *AttestationState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2504,7 @@ func (x *AttestationState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttestationState.ProtoReflect.Descriptor instead.
 func (*AttestationState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AttestationState) GetDelivered() []uint64 {
@@ -2493,7 +2587,7 @@ type PartnerAttestation struct {
 
 func (x *PartnerAttestation) Reset() {
 	*x = PartnerAttestation{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2505,7 +2599,7 @@ func (x *PartnerAttestation) String() string {
 func (*PartnerAttestation) ProtoMessage() {}
 
 func (x *PartnerAttestation) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2518,7 +2612,7 @@ func (x *PartnerAttestation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerAttestation.ProtoReflect.Descriptor instead.
 func (*PartnerAttestation) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PartnerAttestation) GetMatchedMillis() int64 {
@@ -2588,7 +2682,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2600,7 +2694,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2613,7 +2707,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -2678,7 +2772,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"generation\x18\r \x01(\x04R\n" +
 	"generation\x12#\n" +
 	"\rimplies_links\x18\x0e \x01(\bR\fimpliesLinks\x12'\n" +
-	"\x0frecovery_millis\x18\x0f \x01(\x03R\x0erecoveryMillis\"\xb2\x02\n" +
+	"\x0frecovery_millis\x18\x0f \x01(\x03R\x0erecoveryMillis\"\xce\x02\n" +
 	"\fRestoreCheck\x12!\n" +
 	"\fsince_millis\x18\x01 \x01(\x03R\vsinceMillis\x12&\n" +
 	"\x0ffirst_lost_mark\x18\n" +
@@ -2690,7 +2784,8 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x03ask\x18\x06 \x01(\bR\x03ask\x12\x1a\n" +
 	"\bcompared\x18\a \x01(\bR\bcompared\x12\x18\n" +
 	"\adecided\x18\b \x01(\bR\adecided\x12\x14\n" +
-	"\x05after\x18\t \x01(\fR\x05after\"\xd7\x01\n" +
+	"\x05after\x18\t \x01(\fR\x05after\x12\x1a\n" +
+	"\breplaced\x18( \x01(\bR\breplaced\"\xd7\x01\n" +
 	"\rTablePosition\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\fR\x04pact\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x18\n" +
@@ -2797,14 +2892,21 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\"\"\n" +
 	"\n" +
 	"AlertCount\x12\x14\n" +
-	"\x05holds\x18\x01 \x01(\x03R\x05holds\"\xcf\x01\n" +
+	"\x05holds\x18\x01 \x01(\x03R\x05holds\"\xca\x02\n" +
 	"\x05Brake\x12\x18\n" +
 	"\aengaged\x18\x01 \x01(\bR\aengaged\x12!\n" +
 	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\x12.\n" +
 	"\x13window_start_millis\x18\x03 \x01(\x03R\x11windowStartMillis\x12\x14\n" +
 	"\x05count\x18\x04 \x01(\x04R\x05count\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\x04R\x05limit\x12-\n" +
-	"\x05guard\x18\x06 \x01(\v2\x17.entente.agent.v1.GuardR\x05guard\"`\n" +
+	"\x05guard\x18\x06 \x01(\v2\x17.entente.agent.v1.GuardR\x05guard\x120\n" +
+	"\x05spans\x18( \x03(\v2\x1a.entente.agent.v1.LossSpanR\x05spans\x12\x1b\n" +
+	"\trows_left\x18) \x01(\x03R\browsLeft\x12*\n" +
+	"\x11asked_from_millis\x18* \x01(\x03R\x0faskedFromMillis\"U\n" +
+	"\bLossSpan\x12!\n" +
+	"\fstart_millis\x18\x01 \x01(\x03R\vstartMillis\x12\x12\n" +
+	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x12\n" +
+	"\x04lost\x18\x03 \x01(\x03R\x04lost\"`\n" +
 	"\x05Guard\x12\x18\n" +
 	"\areading\x18\x01 \x01(\bR\areading\x12\x16\n" +
 	"\x06fields\x18\x02 \x03(\tR\x06fields\x12%\n" +
@@ -2886,7 +2988,7 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),           // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),        // 1: entente.agent.v1.SystemState
@@ -2907,47 +3009,49 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*OpenConflict)(nil),       // 16: entente.agent.v1.OpenConflict
 	(*AlertCount)(nil),         // 17: entente.agent.v1.AlertCount
 	(*Brake)(nil),              // 18: entente.agent.v1.Brake
-	(*Guard)(nil),              // 19: entente.agent.v1.Guard
-	(*BackfillTimes)(nil),      // 20: entente.agent.v1.BackfillTimes
-	(*DefendedEdit)(nil),       // 21: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),           // 22: entente.agent.v1.Ancestor
-	(*FileSum)(nil),            // 23: entente.agent.v1.FileSum
-	(*Recheck)(nil),            // 24: entente.agent.v1.Recheck
-	(*Pause)(nil),              // 25: entente.agent.v1.Pause
-	(*SyncLoop)(nil),           // 26: entente.agent.v1.SyncLoop
-	(*AttestationState)(nil),   // 27: entente.agent.v1.AttestationState
-	(*PartnerAttestation)(nil), // 28: entente.agent.v1.PartnerAttestation
-	(*LostOp)(nil),             // 29: entente.agent.v1.LostOp
-	(*Position)(nil),           // 30: entente.agent.v1.Position
-	(*OpID)(nil),               // 31: entente.agent.v1.OpID
-	(*Base)(nil),               // 32: entente.agent.v1.Base
+	(*LossSpan)(nil),           // 19: entente.agent.v1.LossSpan
+	(*Guard)(nil),              // 20: entente.agent.v1.Guard
+	(*BackfillTimes)(nil),      // 21: entente.agent.v1.BackfillTimes
+	(*DefendedEdit)(nil),       // 22: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),           // 23: entente.agent.v1.Ancestor
+	(*FileSum)(nil),            // 24: entente.agent.v1.FileSum
+	(*Recheck)(nil),            // 25: entente.agent.v1.Recheck
+	(*Pause)(nil),              // 26: entente.agent.v1.Pause
+	(*SyncLoop)(nil),           // 27: entente.agent.v1.SyncLoop
+	(*AttestationState)(nil),   // 28: entente.agent.v1.AttestationState
+	(*PartnerAttestation)(nil), // 29: entente.agent.v1.PartnerAttestation
+	(*LostOp)(nil),             // 30: entente.agent.v1.LostOp
+	(*Position)(nil),           // 31: entente.agent.v1.Position
+	(*OpID)(nil),               // 32: entente.agent.v1.OpID
+	(*Base)(nil),               // 33: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	14, // 0: entente.agent.v1.SystemState.groups:type_name -> entente.agent.v1.RefusalGroup
-	24, // 1: entente.agent.v1.SystemState.recheck:type_name -> entente.agent.v1.Recheck
+	25, // 1: entente.agent.v1.SystemState.recheck:type_name -> entente.agent.v1.Recheck
 	6,  // 2: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
 	5,  // 3: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
 	2,  // 4: entente.agent.v1.SystemState.restore:type_name -> entente.agent.v1.RestoreCheck
-	30, // 5: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
+	31, // 5: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
 	3,  // 6: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
 	12, // 7: entente.agent.v1.Holds.open:type_name -> entente.agent.v1.Hold
 	11, // 8: entente.agent.v1.Holds.decisions:type_name -> entente.agent.v1.Decision
 	15, // 9: entente.agent.v1.Holds.search:type_name -> entente.agent.v1.CreateSearch
-	31, // 10: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
-	31, // 11: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	32, // 10: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
+	32, // 11: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
 	13, // 12: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	19, // 13: entente.agent.v1.Brake.guard:type_name -> entente.agent.v1.Guard
-	31, // 14: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	32, // 15: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	22, // 16: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	31, // 17: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	30, // 18: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	31, // 19: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	20, // 13: entente.agent.v1.Brake.guard:type_name -> entente.agent.v1.Guard
+	19, // 14: entente.agent.v1.Brake.spans:type_name -> entente.agent.v1.LossSpan
+	32, // 15: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	33, // 16: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	23, // 17: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	32, // 18: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	31, // 19: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	32, // 20: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -2962,7 +3066,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
