@@ -5,6 +5,7 @@ package data_test
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -46,13 +47,12 @@ func (s *accident) sync(stage, statements string) {
 	awaitEqual(s.t, stage, s.tables, s.a, s.b)
 }
 
-// awaitQuestion waits until the inbox has only one item, which has the given code and number of records.
+// awaitQuestion waits until only one item of the inbox has records waiting, and it has the given code and number of records.
 func (s *accident) awaitQuestion(code string, records int) {
 	s.t.Helper()
 	s.a.await("the inbox", fmt.Sprint(code, " ", records), func() string {
-		items, _ := s.a.agent.API().Inbox(s.t.Context()) // an error shows as an empty inbox
 		var all []string
-		for _, item := range items {
+		for _, item := range s.a.questions() {
 			all = append(all, fmt.Sprint(item.Code, " ", item.Records))
 		}
 		return strings.Join(all, ", ")
@@ -150,6 +150,9 @@ func TestReplacedTableAsks(t *testing.T) {
 
 func TestSwappedTableAsks(t *testing.T) {
 	forEachKind(t, 5, func(s *accident) {
+		rebuild := map[string]string{postgres: "VACUUM FULL items", mysql: "OPTIMIZE TABLE items", sqlite: "VACUUM"}[s.a.kind]
+		s.a.exec(rebuild)
+		s.sync("a rebuild replaces nothing", "UPDATE items SET y = 1 WHERE id = 2")
 		swap := createTables("fresh") + "INSERT INTO fresh SELECT * FROM items WHERE id > 0; UPDATE fresh SET x = 9 WHERE id = 1;" + map[string]string{
 			postgres: "GRANT ALL ON fresh TO entente; ALTER PUBLICATION entente ADD TABLE fresh; ALTER TABLE items RENAME TO old; ALTER TABLE fresh RENAME TO items",
 			mysql:    "RENAME TABLE items TO old, fresh TO items",
@@ -159,7 +162,6 @@ func TestSwappedTableAsks(t *testing.T) {
 		if s.a.kind != sqlite {
 			return
 		}
-		s.sync("VACUUM", "VACUUM; UPDATE items SET y = 1 WHERE id = 2")
 		older := filepath.Join(s.t.TempDir(), "older.db")
 		s.a.exec("VACUUM INTO '" + older + "'")
 		s.sync("work", "UPDATE items SET y = 2 WHERE id = 3;"+insertRows("items", 5, 1))
@@ -167,11 +169,16 @@ func TestSwappedTableAsks(t *testing.T) {
 	})
 }
 
+// questions returns the items of the inbox, except for mere problems such as a new table that is not synced.
+func (s *site) questions() []*adminv1.InboxItem {
+	items, _ := s.agent.API().Inbox(s.t.Context()) // the callers wait for an agent that does not answer
+	return slices.DeleteFunc(items, func(item *adminv1.InboxItem) bool { return item.Kind == adminv1.InboxItem_KIND_PROBLEM })
+}
+
 // answerAlways answers each question with "always allow", and counts the questions by record type. Any other item fails the test.
 func (s *site) answerAlways(asked map[string]int) {
 	s.t.Helper()
-	items, _ := s.agent.API().Inbox(s.t.Context()) // the callers also wait for an agent that is starting
-	for _, item := range items {
+	for _, item := range s.questions() {
 		if len(item.AlwaysSystems) == 0 {
 			s.t.Fatalf("a person was needed for %s:\n%s%s", item.Code, s.reportHolds(), s.agent.LogTail())
 		}

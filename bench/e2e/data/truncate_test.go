@@ -31,7 +31,7 @@ func forEachOrderTable(t *testing.T, f func(f *failover, truncate string)) {
 func TestNewRowAfterTruncateOverwritesNoOldRow(t *testing.T) {
 	forEachOrderTable(t, func(f *failover, truncate string) {
 		f.a.exec(truncate + insertOrders(1, "new"))
-		f.a.awaitBrakes("order restored 30")
+		f.a.awaitBrakes(" restored 30")
 		f.b.awaitOrders(30, "here = 'first'")
 		f.a.exec("UPDATE orders SET id = 100 WHERE id = 1") // to keep both rows
 		f.b.awaitOrders(1, "id = 100")
@@ -48,7 +48,7 @@ func TestNewRowAfterTruncateOverwritesNoOldRow(t *testing.T) {
 func TestSeedRowsWithTheOldIDsAreRejected(t *testing.T) {
 	forEachOrderTable(t, func(f *failover, truncate string) {
 		f.a.exec(truncate + insertOrders(24, "seed"))
-		f.a.awaitBrakes("order restored 30")
+		f.a.awaitBrakes(" restored 30")
 		f.b.awaitOrders(30, "here = 'first'")
 		f.a.entente("inbox", "resolve", "brake.restored", "reject")
 		f.awaitCounts(map[string]int{"here = 'first'": 30, "true": 30})
@@ -64,7 +64,7 @@ func TestGuardCoversARowThatEntenteHasInsertedAgain(t *testing.T) {
 		f.b.exec("INSERT INTO orders VALUES (7, 'again', 'first')")
 		f.a.awaitOrders(30, "true")
 		f.a.exec(truncate)
-		f.a.awaitBrakes("order restored 30")
+		f.a.awaitBrakes(" restored 30")
 		f.a.entente("inbox", "resolve", "brake.restored", "reject")
 		f.awaitCounts(map[string]int{"true": 30})
 		f.wantInSync()
