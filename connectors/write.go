@@ -95,7 +95,10 @@ type WriteResult struct {
 	// Record saves the caller a Read. It is nil unless it is as complete as the
 	// result of a Read and includes the effect of this write.
 	Record *Record
-	Err    error
+	// Deleted is set after the delete of a database's row. It has the last values of all columns that an insert can set, whether
+	// or not they are selected, and the items of the child tables. A create with these Fields brings the row back.
+	Deleted map[string]value.Value
+	Err     error
 }
 
 // Receipt identifies what a successful write created or changed.

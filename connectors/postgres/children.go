@@ -53,7 +53,7 @@ func (tx *transaction) SelectChildren(ctx context.Context, child int, parents []
 
 // Lock also locks the child rows that will be written. With a foreign key, the lock on the parent keeps new
 // child rows out.
-func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement) ([]*connectors.Record, error) {
+func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement, sel connectors.Selection) ([]*connectors.Record, error) {
 	l := tx.layout
 	var keys []connectors.Key
 	var locks []*statement
@@ -69,5 +69,5 @@ func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement)
 	if err := tx.send(ctx, locks, false); err != nil {
 		return nil, err
 	}
-	return tx.selectKeys(ctx, keys, sqlkit.NoFields())
+	return tx.selectKeys(ctx, keys, sel)
 }

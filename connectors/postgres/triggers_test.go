@@ -19,7 +19,7 @@ func TestSwapsTriggersAndCycles(t *testing.T) {
 	f := newFixture(t, 15, itemsSchema+";"+sqltest.WritesSchema+`ALTER TABLE store ADD FOREIGN KEY (manager_id) REFERENCES staff;
 		CREATE FUNCTION sell() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN UPDATE stock SET qty = qty - NEW.n WHERE sku = NEW.sku; RETURN NULL; END $$;
 		CREATE TRIGGER sell AFTER INSERT ON sale FOR EACH ROW WHEN (NEW.note IS DISTINCT FROM 'it''s free') EXECUTE FUNCTION sell()`)
-	f.exec("GRANT SELECT, INSERT, UPDATE, DELETE ON seat, stock, sale, store, staff TO $ROLE")
+	f.exec("GRANT SELECT, INSERT, UPDATE, DELETE ON seat, stock, sale, card, store, staff TO $ROLE")
 	sqltest.RunWrites(func(table, triggers string) *sqltest.Table {
 		if table == "store" { // only the cycle needs it; the trigger gets a guard
 			f.exec("GRANT SET ON PARAMETER session_replication_role TO $ROLE")

@@ -61,7 +61,7 @@ type Tx interface {
 	// order, and that table's key space. locked means that the parents were passed to Lock.
 	SelectChildren(ctx context.Context, child int, parents []connectors.Key, locked bool) (rows []*connectors.Record, keySpace string, err error)
 	// Lock locks and returns the rows that the statements update or delete.
-	Lock(ctx context.Context, statements []*Statement) ([]*connectors.Record, error)
+	Lock(ctx context.Context, statements []*Statement, sel connectors.Selection) ([]*connectors.Record, error)
 	// Send executes the statements, and sets Key in each one that matched a row. If one of them is at
 	// fault, the error is a *StatementError or ErrGroupFailed. It may return the written rows with the fields of
 	// o.Select, if it is certain that they are final. Otherwise it returns nil.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -88,6 +89,9 @@ func (tx transaction) write(ctx context.Context, statements []*Statement, result
 	var written Records
 	sel := joinSelections(statements)
 	if tx.ComparesRevisions && len(tx.layout.Children) == 0 {
+		if statements, _, err = tx.lock(ctx, statements, isDelete, results); err != nil {
+			return err
+		}
 		for _, st := range statements {
 			if st.Write.Kind != connectors.WriteCreate {
 				st.Revision = st.Write.IfRevision
@@ -148,29 +152,56 @@ func checkRevision(w *connectors.Write, current *connectors.Record) error {
 	return nil
 }
 
-// sendLocked locks and reads the rows of the statements, with their child rows, and sends the statements whose
-// row has the right revision. It returns those, and stores the errors of the others in results.
-func (tx transaction) sendLocked(ctx context.Context, statements []*Statement, results []connectors.WriteResult) ([]*Statement, error) {
+func isDelete(st *Statement) bool { return st.Write.Kind == connectors.WriteDelete }
+
+// lock locks and reads the rows of the statements that need it, and returns their child rows. It leaves out of ready the statements
+// whose row lacks the right revision, and stores their errors in results. It also sets WriteResult.Deleted.
+func (tx transaction) lock(ctx context.Context, statements []*Statement, needs func(*Statement) bool, results []connectors.WriteResult) (ready []*Statement, rows []ChildRows, err error) {
 	var parents []*connectors.Record
-	existing := lists.Without(statements, func(st *Statement) bool { return st.Write.Kind == connectors.WriteCreate })
-	if len(existing) > 0 {
-		var err error
-		if parents, err = tx.Lock(ctx, existing); err != nil {
-			return nil, err
+	sel := NoFields()
+	if slices.ContainsFunc(statements, isDelete) {
+		sel = connectors.Selection{}
+	}
+	if locked := lists.Filter(statements, needs); len(locked) > 0 {
+		if parents, err = tx.Lock(ctx, locked, sel); err != nil {
+			return nil, nil, err
 		}
 	}
-	rows, err := tx.attachChildren(ctx, parents, NoFields(), true)
-	if err != nil {
-		return nil, err
+	if rows, err = tx.attachChildren(ctx, parents, sel, true); err != nil {
+		return nil, nil, err
 	}
 	current := ByKey(parents)
-	statements = slices.DeleteFunc(statements, func(st *Statement) bool {
+	return slices.DeleteFunc(statements, func(st *Statement) bool {
+		if !needs(st) {
+			return false
+		}
 		err := checkRevision(st.Write, current[st.Write.Key])
 		if err != nil {
 			results[st.Index].Err = err
+		} else if isDelete(st) {
+			results[st.Index].Deleted = tx.layout.insertable(current[st.Write.Key].Fields)
 		}
 		return err != nil
-	})
+	}), rows, nil
+}
+
+// insertable removes the generated columns from the fields of a row, and returns them.
+func (l *Layout) insertable(fields map[string]value.Value) map[string]value.Value {
+	for _, c := range l.Columns {
+		if c.ReadOnly {
+			delete(fields, c.Name)
+		}
+	}
+	return fields
+}
+
+// sendLocked locks and reads the rows of the statements, with their child rows, and sends the statements whose
+// row has the right revision. It returns those, and stores the errors of the others in results.
+func (tx transaction) sendLocked(ctx context.Context, statements []*Statement, results []connectors.WriteResult) ([]*Statement, error) {
+	statements, rows, err := tx.lock(ctx, statements, func(st *Statement) bool { return st.Write.Kind != connectors.WriteCreate }, results)
+	if err != nil {
+		return nil, err
+	}
 	// Child rows are deleted before their parent, and inserted after it.
 	var first, second []*Statement
 	for _, st := range statements {
@@ -192,7 +223,6 @@ func (tx transaction) sendLocked(ctx context.Context, statements []*Statement, r
 		}
 	}
 	// A child row that moves to another parent keeps its key, which must be free before it is inserted there.
-	isDelete := func(st *Statement) bool { return st.Write.Kind == connectors.WriteDelete }
 	return statements, tx.sendAll(ctx, slices.Concat(lists.Filter(second, isDelete), lists.Without(second, isDelete)), true)
 }
 

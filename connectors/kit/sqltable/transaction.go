@@ -56,7 +56,7 @@ func (s Session) between(ctx context.Context, before, after string, f func() err
 
 // Lock does not wait for the rows of a batch, because a deadlock would abort the smaller transaction, which
 // is usually the user's.
-func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement) ([]*connectors.Record, error) {
+func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement, sel connectors.Selection) ([]*connectors.Record, error) {
 	if tx.lock = tx.table.db.syntax.Lock; len(statements) > 1 {
 		tx.lock = tx.table.db.syntax.LockNoWait
 	}
@@ -65,7 +65,7 @@ func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement)
 		keys[i] = st.Write.Key
 	}
 	condition, args := tx.layout.Match(tx.layout.Key, keys...)
-	return tx.selectRows(ctx, tx.layout, sqlkit.NoFields(), condition+tx.lock, args)
+	return tx.selectRows(ctx, tx.layout, sel, condition+tx.lock, args)
 }
 
 func (tx *transaction) Send(ctx context.Context, statements []*sqlkit.Statement, _ sqlkit.SendOptions) (sqlkit.Records, error) {

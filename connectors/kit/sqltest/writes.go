@@ -3,6 +3,7 @@ package sqltest
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -20,6 +21,8 @@ INSERT INTO seat VALUES (1, 'a@x', 1, 1, 1), (2, 'b@x', 1, 2, 2), (3, 'c@x', 1, 
 CREATE TABLE stock (sku varchar(20) PRIMARY KEY, qty int);
 INSERT INTO stock VALUES ('A', 100);
 CREATE TABLE sale (id int PRIMARY KEY, sku varchar(20), n int, note varchar(20), FOREIGN KEY (sku) REFERENCES stock (sku));
+CREATE TABLE card (id int PRIMARY KEY, name varchar(20), note varchar(20) DEFAULT 'new', price decimal(8, 2), twice int GENERATED ALWAYS AS (id * 2) STORED);
+INSERT INTO card (id, name, note, price) VALUES (1, 'Ann', NULL, 1.5), (2, 'Bob', 'own', NULL);
 CREATE TABLE store (id int PRIMARY KEY, manager_id int NOT NULL /* store */);
 CREATE TABLE staff (id int PRIMARY KEY, store_id int NOT NULL, FOREIGN KEY (store_id) REFERENCES store (id));
 `
@@ -29,11 +32,29 @@ CREATE TABLE staff (id int PRIMARY KEY, store_id int NOT NULL, FOREIGN KEY (stor
 func RunWrites(open func(table, triggers string) *Table) {
 	testSwaps(open("seat", ""))
 	testTriggers(open)
+	testDeletedValues(open("card", ""))
 
 	store, staff := open("store", ""), open("staff", "")
 	store.mustDo(Create(Fields{"id": value.Int(1), "manager_id": value.Text("7")}))
 	staff.mustDo(Create(Fields{"id": value.Int(7), "store_id": value.Text("1")}))
 	staff.WantError(staff.Do(Update("7", Fields{"store_id": value.Text("2")})).Err, connectors.ClassInvalid, "store_id", "foreign key")
+}
+
+// A delete returns the columns that are not selected too, and a create takes them back.
+func testDeletedValues(t *Table) {
+	before := []Fields{t.Get("1").Fields, t.Get("2").Fields}
+	sel := connectors.Selection{Fields: []string{"id", "name"}}
+	for i, r := range t.Write(t.Context(), []connectors.Write{
+		{Kind: connectors.WriteDelete, Key: "1", Select: sel}, {Kind: connectors.WriteDelete, Key: "2", Select: sel},
+	}) {
+		t.Must(r.Err)
+		w := Create(r.Deleted)
+		w.Select = sel
+		t.mustDo(w)
+		if after := t.Get(r.Key).Fields; !maps.EqualFunc(before[i], after, value.Value.Equal) {
+			t.Errorf("row %s came back as %v, want %v", r.Key, after, before[i])
+		}
+	}
 }
 
 func testSwaps(t *Table) {
