@@ -69,6 +69,8 @@ type Error struct {
 	// ForeignKey is set with ClassInvalid if the write refers to a record that does not exist, or deletes
 	// one that others refer to. The agent repeats it as with Taken, because the other change may follow.
 	ForeignKey bool
+	// Referrer is set with ForeignKey if the connector knows through which foreign key other rows refer to the row.
+	Referrer Referrer
 	// Unsupported is set with ClassInvalid if the record cannot have the value of Field, and no setting or permission
 	// would change that. An example is an epic whose parent is an epic in Jira. The agent then tells the author of the
 	// change instead of an administrator, so Message must make sense to that user.
@@ -84,6 +86,16 @@ type Error struct {
 	// Hint is advice for an operator. It is set if the usual advice for Class would mislead.
 	Hint string
 	Err  error
+}
+
+// Referrer is a foreign key that keeps a row from being deleted.
+type Referrer struct {
+	// Name is TABLE.COLUMN, as the scope's setting cascades lists it. It is "*" if the account cannot see the foreign keys.
+	Name string
+	// Grant is "" if rows are known to refer to the row. Otherwise it is the SQL that lets the account look for them.
+	Grant string
+	// Cascades means that the database would delete or change those rows, instead of refusing the delete.
+	Cascades bool
 }
 
 // Error returns the system, the operation, the class and the message.

@@ -47,6 +47,9 @@ type Write struct {
 	// ImpliedKey is set in a create if the agent needs Correlation only briefly, provided that the row gets this key. See
 	// Capabilities.Log.
 	ImpliedKey Key
+	// Replaces is set in the create of a row that had this key before it was changed. A database then changes the key of that row,
+	// which IfRevision applies to, or else copies its other columns. Other connectors ignore both.
+	Replaces Key
 	// IfRevision makes the write fail with ClassConflict if the record has another
 	// revision. It is ignored unless Capabilities.Conditional is set.
 	IfRevision string

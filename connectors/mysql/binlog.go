@@ -392,7 +392,13 @@ func (t *binlogTable) resolve(ctx context.Context, changes []change) ([]sqlkit.C
 			if err != nil {
 				return err
 			}
-			list = append(list, sqlkit.Change{Key: key, At: c.at, Deleted: c.deleted, Child: c.table.child})
+			one := sqlkit.Change{Key: key, At: c.at, Deleted: c.deleted, Child: c.table.child}
+			if c.moved != nil {
+				if one.NewKey, err = c.table.keyOf(ctx, s, c.table.recordKey, c.moved); err != nil {
+					return err
+				}
+			}
+			list = append(list, one)
 		}
 		return awaitVisible(ctx, s, changes[len(changes)-1])
 	})

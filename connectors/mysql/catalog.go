@@ -36,10 +36,15 @@ func (dialect) Syntax() sqltable.Syntax {
 		Upsert:             " ON DUPLICATE KEY UPDATE correlation = VALUES(correlation)",
 		Lock:               " FOR UPDATE",
 		LockNoWait:         " FOR UPDATE NOWAIT",
+		OrderedJoin:        "STRAIGHT_JOIN",
 		DefaultValues:      " () VALUES ()",
-		// MariaDB reads the first comment, and MySQL the second.
-		Unchecked: sqltable.Unchecked{Insert: "/*M! SET STATEMENT foreign_key_checks = 0 FOR */ INSERT /*+ SET_VAR(foreign_key_checks = OFF) */"},
+		Unchecked:          sqltable.Unchecked{Insert: unchecked("INSERT"), Update: unchecked("UPDATE")},
 	}
+}
+
+// unchecked returns the beginning of a statement that ignores foreign keys. MariaDB reads the first comment, and MySQL the second.
+func unchecked(verb string) string {
+	return "/*M! SET STATEMENT foreign_key_checks = 0 FOR */ " + verb + " /*+ SET_VAR(foreign_key_checks = OFF) */"
 }
 
 const (
@@ -95,7 +100,7 @@ func (dl dialect) Describe(ctx context.Context, s sqltable.Session, table string
 	d := &sqltable.Definition{
 		Layout: sqlkit.NewLayout(rows[0].Text(0)), Database: rows[0].Text(1), Returning: rows[0].Int(4) == 1, Details: map[string]*sqltable.Detail{},
 	}
-	d.Server = rows[0].Text(5)
+	d.Name, d.Server = sqlkit.TableName{Schema: d.Database, Name: d.Table}, rows[0].Text(5)
 	if table == sqltable.CorrelationsTable { // only its existence matters
 		return d, nil
 	}

@@ -27,7 +27,9 @@ type change struct {
 	// row holds the values of the row's key columns, and record those of table.recordKey.
 	row, record sqltable.Row
 	deleted     bool
-	at          time.Time
+	// moved is set with deleted if an update has changed the key. It has the new values of table.recordKey.
+	moved sqltable.Row
+	at    time.Time
 	// gap is set in place of the other fields if the log does not identify the changed rows. It holds the reason.
 	gap string
 	// cascade is set in place of the other fields if the change may have started the action of a foreign key.
@@ -185,6 +187,8 @@ func (t *loggedTable) rowChanges(e *replication.RowsEvent, at time.Time) (change
 		c := change{table: t, row: row, record: record, deleted: old && !t.child, at: at}
 		if last := len(changes) - 1; update && !old && last >= 0 && slices.EqualFunc(changes[last].record, record, bytes.Equal) {
 			changes = changes[:last]
+		} else if update && !old && !t.child {
+			changes[last].moved = record
 		}
 		changes = append(changes, c)
 	}

@@ -23,13 +23,12 @@ var grantLine = regexp.MustCompile("^GRANT (.+?) ON (\\*|`(?:[^`]|``)+`)\\.(\\*|
 // readGrants uses SHOW GRANTS, because information_schema leaves out the privileges of roles. Unless the quoted name
 // table is "", it skips the grants on other tables.
 func readGrants(ctx context.Context, query func(context.Context, string, ...any) ([]sqltable.Row, error), table string) (grants, error) {
-	rows, err := query(ctx, "SELECT CURRENT_USER()")
+	account, err := currentAccount(ctx, query)
 	if err != nil {
 		return grants{}, err
 	}
-	at := strings.LastIndex(rows[0].Text(0), "@")
-	g := grants{account: sqltable.Quote(rows[0].Text(0)[:at]) + "@" + sqltable.Quote(rows[0].Text(0)[at+1:])}
-	rows, err = query(ctx, "SHOW GRANTS")
+	g := grants{account: account}
+	rows, err := query(ctx, "SHOW GRANTS")
 	for _, r := range rows {
 		if !strings.Contains(r.Text(0), table+" TO ") && !strings.Contains(r.Text(0), "* TO ") {
 			continue
@@ -39,6 +38,16 @@ func readGrants(ctx context.Context, query func(context.Context, string, ...any)
 		}
 	}
 	return g, err
+}
+
+// currentAccount returns the connection's user as SQL.
+func currentAccount(ctx context.Context, query func(context.Context, string, ...any) ([]sqltable.Row, error)) (string, error) {
+	rows, err := query(ctx, "SELECT CURRENT_USER()")
+	if err != nil {
+		return "", err
+	}
+	at := strings.LastIndex(rows[0].Text(0), "@")
+	return sqltable.Quote(rows[0].Text(0)[:at]) + "@" + sqltable.Quote(rows[0].Text(0)[at+1:]), nil
 }
 
 // likeToRegexp converts a quoted pattern of LIKE, which a grant on a whole database may have.
@@ -97,7 +106,7 @@ func (c *connection) Access(ctx context.Context, uses []sqlschema.Use) (out sqls
 		out.Statements = append(out.Statements, g.grant([]string{"CREATE", "SELECT", "INSERT", "UPDATE", "DELETE"}, c.server.Database, sqltable.CorrelationsTable)...)
 	}
 	var global []string
-	if slices.ContainsFunc(uses, func(u sqlschema.Use) bool { return !u.StableKeys }) {
+	if slices.ContainsFunc(uses, func(u sqlschema.Use) bool { return !u.StableKeys || u.Changes() }) {
 		global = append(global, "PROCESS")
 	}
 	if c.options.Mode == ModeBinlog {

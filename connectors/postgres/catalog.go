@@ -110,7 +110,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		oid: uint32(parseUint(r[0])), serverVersion: r.Int(2), commitTimes: r.Bool(3), //nolint:gosec // an OID has 32 bits
 		numbers: map[string]int{}, baseTypes: map[string]string{}, Layout: sqlkit.NewLayout(t.scope.Table), from: t.quoted, lastNumber: r.Text(10),
 	}
-	l.HasCorrelations = r.Bool(4)
+	l.Name, l.HasCorrelations = sqlkit.TableName{Schema: t.schema, Name: t.name}, r.Bool(4)
 	switch kind := r.Text(1); {
 	case l.serverVersion < 150000:
 		return nil, sqlkit.Misconfigured("the server must be PostgreSQL 15 or later")

@@ -200,7 +200,11 @@ func (d *decoder) addRow(to target, relation uint32, before, after tuple) {
 		return
 	}
 	if before != nil && oldKey != newKey {
-		d.add(to.table, d.position.N-1, change{Change: sqlkit.Change{Key: oldKey, Deleted: !child, Child: child}})
+		left := sqlkit.Change{Key: oldKey, Deleted: !child, Child: child}
+		if !child {
+			left.NewKey = newKey
+		}
+		d.add(to.table, d.position.N-1, change{Change: left})
 	}
 	if after != nil {
 		d.add(to.table, d.position.N, change{Change: sqlkit.Change{Key: newKey, Child: child}})

@@ -99,7 +99,7 @@ func TestOrigins(t *testing.T) {
 	for _, skip := range []string{postgres.SkipOwn, postgres.SkipAll} {
 		t.Run(skip, func(t *testing.T) {
 			onEachVersion(t, schema, func(f *fixture) {
-				f.env.Options = postgres.Options{SkipOrigins: skip}
+				f.env.Options, f.scope.Cascades = postgres.Options{SkipOrigins: skip}, []string{"items.parent"}
 				f.reopen()
 				f.want("SELECT rolsuper OR has_function_privilege(oid, 'pg_replication_origin_create(text)', 'EXECUTE') FROM pg_roles WHERE rolname = current_database()", "false")
 				f.drain()

@@ -39,7 +39,7 @@ func newTable(c *connection, name string, scope Scope) *table {
 	}
 	t.Table = sqlkit.NewTable(sqlkit.TableConfig{
 		Env: c.env, Name: scope.Table, Owner: uniqueName(name, c.config.Database, qualify(cmp.Or(scope.FirstName, scope.Table))),
-		StateKey: "table_" + sqlkit.Digest(name), Counters: scope.Counters, ComparesRevisions: true,
+		StateKey: "table_" + sqlkit.Digest(name), Counters: scope.Counters, Cascades: scope.Cascades, Quote: quoteIdent, ComparesRevisions: true,
 	}, executor{t})
 	for _, field := range lists.SortedKeys(scope.Children) {
 		child := newTable(c, name+"/"+field, Scope{

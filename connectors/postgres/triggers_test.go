@@ -102,6 +102,7 @@ func TestCascadeRunsBesideSkippedTriggers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, 17, schema+c.change)
+			f.scope.Cascades = []string{"part.item"}
 			if setup := f.skipTriggers(); strings.Contains(setup, "entente.agent") != c.guarded {
 				t.Fatalf("the setup is %s", setup)
 			}

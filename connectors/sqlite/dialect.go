@@ -31,7 +31,7 @@ func (dialect) Syntax() sqltable.Syntax {
 		DefaultValues: " DEFAULT VALUES",
 		Mark:          markSQL, Unmark: unmarkSQL,
 		// Turning the pragma off discards the deferred violations.
-		Unchecked: sqltable.Unchecked{Before: "PRAGMA defer_foreign_keys = ON", Insert: "INSERT", After: "PRAGMA defer_foreign_keys = OFF"},
+		Unchecked: sqltable.Unchecked{Before: "PRAGMA defer_foreign_keys = ON", Insert: "INSERT", Update: "UPDATE", After: "PRAGMA defer_foreign_keys = OFF"},
 		Typeless:  true,
 		PageBytes: 4 << 20, // all other calls wait for the only connection
 	}
@@ -66,6 +66,7 @@ func (dl dialect) Describe(ctx context.Context, s sqltable.Session, table string
 		return nil, nil //nolint:nilnil // as the interface requires
 	}
 	d := &sqltable.Definition{Layout: sqlkit.NewLayout(results[0][0].Text(0)), Details: map[string]*sqltable.Detail{}, Returning: true}
+	d.Name = sqlkit.TableName{Schema: mainSchema, Name: d.Table}
 	dl.addColumns(d, results[1], strings.ToUpper(results[0][0].Text(1)))
 	for _, r := range results[2] {
 		var index sqlkit.Index
@@ -110,8 +111,8 @@ func (dl dialect) addColumns(d *sqltable.Definition, rows []sqltable.Row, create
 
 	// See https://sqlite.org/autoinc.html.
 	if c := d.ByName[primary[1]]; len(primary) == 1 && c.Type == "INTEGER" && !strings.Contains(create, "WITHOUT ROWID") {
-		c.HasDefault = true
-		if !strings.Contains(create, "AUTOINCREMENT") {
+		c.HasDefault, d.Details[c.Name].AutoIncrement = true, strings.Contains(create, "AUTOINCREMENT")
+		if !d.Details[c.Name].AutoIncrement {
 			d.Details[c.Name].KeyWarning = "SQLite gives the key of a deleted row to a new one, which would then overwrite the old record elsewhere; " +
 				"declare " + c.Name + " as INTEGER PRIMARY KEY AUTOINCREMENT, name another unique column in the setting Key, " +
 				"or turn on the setting Stable keys if keys are never reused"

@@ -1,6 +1,7 @@
 package sqlkit
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -172,7 +173,10 @@ type newEntries struct {
 func (a applied) collect(l *Layout, statements []*Statement) newEntries {
 	e := newEntries{created: Entries{}, implied: Entries{}, deltas: Entries{}}
 	for _, st := range statements {
-		switch w := st.Write; {
+		if st.created != nil {
+			e.deleted = append(e.deleted, st.created.Replaces)
+		}
+		switch w := cmp.Or(st.created, st.Write); {
 		case st.Key == "":
 		case w.Kind == connectors.WriteCreate && st.Key == w.ImpliedKey && l.assignsKey(st, st.Key):
 			e.implied[st.Key] = w.Correlation

@@ -67,6 +67,19 @@ type Tx interface {
 	// o.Select, if it is certain that they are final. Otherwise it returns nil.
 	Send(ctx context.Context, statements []*Statement, o SendOptions) (Records, error)
 
+	// ForeignKeys reads the foreign keys that refer to a table from the catalog.
+	ForeignKeys(ctx context.Context, table TableName) ([]ForeignKey, error)
+	// Matching returns the keys of those locked rows of the table, or of a child table, that meet a condition on [RowAlias]. It first
+	// keeps out new references to the columns targets of these rows.
+	Matching(ctx context.Context, child *Child, keys []connectors.Key, targets []string, condition string) ([]connectors.Key, error)
+	// Locate returns the name of a table that is spelled as in a scope.
+	Locate(table string) TableName
+	// ChangeKey sets key columns of a locked row, and returns its new key.
+	ChangeKey(ctx context.Context, key connectors.Key, values []Assignment) (connectors.Key, error)
+	// GenerateKey gives a locked row a new id from the table's sequence, after leaving out skip ids, and returns it. It also sets
+	// that id in the followers.
+	GenerateKey(ctx context.Context, key connectors.Key, skip int, followers []Follower) (connectors.Key, error)
+
 	// Entries returns an owner's entries for the keys.
 	Entries(ctx context.Context, owner string, keys []connectors.Key) (Entries, error)
 	// ListEntries returns any limit entries of an owner.
@@ -107,6 +120,9 @@ type Statement struct {
 	Unchecked bool
 	// Key is the key of the row, once the statement has matched one. For a new child row it is any text but "".
 	Key connectors.Key
+
+	// created is the create that this update completes, after the row that it replaces has got its key.
+	created *connectors.Write
 }
 
 // StatementError is the error of a transaction that was rolled back because of one statement.

@@ -125,6 +125,8 @@ type Index struct {
 type Layout struct {
 	// Table is the table's name for messages.
 	Table string
+	// Name locates the table in the catalog.
+	Name TableName
 	// Server changes when another server takes over the database. It is "" if the database does not show that.
 	Server  string
 	Columns []*Column // in table order

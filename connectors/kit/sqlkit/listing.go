@@ -83,6 +83,8 @@ type Change struct {
 	Key     connectors.Key
 	At      time.Time // on the server's clock
 	Deleted bool
+	// NewKey is set with Deleted if an update has changed the row's key. The change of that key follows.
+	NewKey connectors.Key
 	// Child means that a row of a child table changed, and Key is that of its parent.
 	Child bool
 }
@@ -103,6 +105,10 @@ func (t *Table[L]) ListChanges(ctx context.Context, q connectors.Query, changes 
 	if len(keys) == 0 {
 		return nil, nil
 	}
+	newKeys := followKeys(changes)
+	if key := changes[len(changes)-1].NewKey; key != "" && last[key].Key == "" { // the page ends between the two changes
+		keys = append(keys, key)
+	}
 	found, err := t.readKeys(ctx, keys, selection(q))
 	if err != nil {
 		return nil, err
@@ -117,8 +123,31 @@ func (t *Table[L]) ListChanges(ctx context.Context, q connectors.Query, changes 
 			r.Logged = c.At
 			items = append(items, listed(r, q))
 		} else if c.Deleted {
-			items, deleted = append(items, connectors.Item{Key: key, Deleted: &connectors.Tombstone{At: c.At}}), append(deleted, key)
+			tombstone := &connectors.Tombstone{At: c.At}
+			if found[newKeys[key]] != nil {
+				tombstone.NewKey = newKeys[key]
+			}
+			items, deleted = append(items, connectors.Item{Key: key, Deleted: tombstone}), append(deleted, key)
 		}
 	}
 	return items, t.prune(ctx, deleted)
+}
+
+// followKeys maps the key that a row had before the changes to the key that it has after them, or to "" if it was deleted. It has only
+// the rows whose key was changed or deleted.
+func followKeys(changes []Change) map[connectors.Key]connectors.Key {
+	last, first := map[connectors.Key]connectors.Key{}, map[connectors.Key]connectors.Key{}
+	for _, c := range changes {
+		if !c.Deleted {
+			continue
+		}
+		origin := first[c.Key]
+		if _, hasLeft := last[c.Key]; origin == "" && !hasLeft { // otherwise the row was inserted after the first one had left
+			origin = c.Key
+		}
+		if delete(first, c.Key); origin != "" {
+			last[origin], first[c.NewKey] = c.NewKey, origin
+		}
+	}
+	return last
 }

@@ -19,7 +19,8 @@ import (
 // frees or inserts. Updates that exchange unique values work in no order: one row of each cycle is first parked
 // at a temporary value, in the same transaction.
 
-// maxRounds limits how often the blocked writes of a batch are repeated. The agent repeats the rest.
+// maxRounds limits how often the blocked writes of a batch are repeated. The agent repeats the rest. A round that deletes a row does not
+// count, because a tree of rows takes a round for each level.
 const maxRounds = 3
 
 // isBlocked reports whether another write may remove the cause of err.
@@ -44,8 +45,12 @@ func (b *writer[L]) unblock(ctx context.Context, ws []connectors.Write, results 
 		}
 		outcomes := make([]connectors.WriteResult, len(again))
 		b.apply(ctx, again, outcomes)
+		deleted := false
 		for n, i := range blocked {
-			results[i] = outcomes[n]
+			results[i], deleted = outcomes[n], deleted || outcomes[n].Deleted != nil
+		}
+		if deleted {
+			round--
 		}
 		before = len(blocked)
 	}

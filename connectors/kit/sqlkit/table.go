@@ -27,6 +27,10 @@ type TableConfig struct {
 	StateKey string
 	// Counters lists the columns that take deltas.
 	Counters []string
+	// Cascades lists the foreign keys whose actions a write may cause; see [connectors.Referrer].
+	Cascades []string
+	// Quote quotes a name, which may have several parts.
+	Quote func(parts ...string) string
 	// ComparesRevisions means that the executor honors Statement.Revision, so that a row without children
 	// need not be locked and read before it is written.
 	ComparesRevisions bool
@@ -45,12 +49,14 @@ type Table[L Loaded] struct {
 	warned  sync.Map      // see logOnce
 	marks   marks
 	recent  recent
+
+	foreignKeys cache.Value[[]ForeignKey] // that refer to the table
 }
 
 // NewTable returns a table. It does no I/O.
 func NewTable[L Loaded](config TableConfig, exec Executor[L]) *Table[L] {
 	t := &Table[L]{TableConfig: config, exec: exec, writing: make(chan struct{}, 1)}
-	t.Layouts.TTL = LayoutTTL
+	t.Layouts.TTL, t.foreignKeys.TTL = LayoutTTL, LayoutTTL
 	return t
 }
 
@@ -149,13 +155,14 @@ func (t *Table[L]) Layout(ctx context.Context, fields []string) (L, error) {
 type transaction struct {
 	Tx
 	*TableConfig
-	layout *Layout
-	recent *recent
+	layout      *Layout
+	recent      *recent
+	foreignKeys *cache.Value[[]ForeignKey]
 }
 
 func (t *Table[L]) transact(ctx context.Context, l L, m Mode, id string, f func(context.Context, transaction) error) error {
 	return t.exec.Transact(ctx, l, m, id, func(ctx context.Context, tx Tx) error {
-		return f(ctx, transaction{tx, &t.TableConfig, l.Base(), &t.recent})
+		return f(ctx, transaction{tx, &t.TableConfig, l.Base(), &t.recent, &t.foreignKeys})
 	})
 }
 

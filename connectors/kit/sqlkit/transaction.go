@@ -86,10 +86,13 @@ func (tx transaction) write(ctx context.Context, statements []*Statement, result
 		}
 		return repeated
 	})
+	if statements, err = tx.replaceRows(ctx, statements, results); err != nil {
+		return err
+	}
 	var written Records
 	sel := joinSelections(statements)
 	if tx.ComparesRevisions && len(tx.layout.Children) == 0 {
-		if statements, _, err = tx.lock(ctx, statements, isDelete, results); err != nil {
+		if statements, _, err = tx.lock(ctx, statements, false, results); err != nil {
 			return err
 		}
 		for _, st := range statements {
@@ -154,9 +157,15 @@ func checkRevision(w *connectors.Write, current *connectors.Record) error {
 
 func isDelete(st *Statement) bool { return st.Write.Kind == connectors.WriteDelete }
 
-// lock locks and reads the rows of the statements that need it, and returns their child rows. It leaves out of ready the statements
-// whose row lacks the right revision, and stores their errors in results. It also sets WriteResult.Deleted.
-func (tx transaction) lock(ctx context.Context, statements []*Statement, needs func(*Statement) bool, results []connectors.WriteResult) (ready []*Statement, rows []ChildRows, err error) {
+// lock locks and reads the rows that foreign keys may protect or, with all, every row that is updated or deleted. It returns their child
+// rows, and sets WriteResult.Deleted. It leaves out of ready the statements whose row lacks the right revision or is protected, and
+// stores their errors in results.
+func (tx transaction) lock(ctx context.Context, statements []*Statement, all bool, results []connectors.WriteResult) (ready []*Statement, rows []ChildRows, err error) {
+	mayBeBlocked, err := tx.mayBeBlocked(ctx, statements)
+	if err != nil {
+		return nil, nil, err
+	}
+	needs := func(st *Statement) bool { return all && st.Write.Kind != connectors.WriteCreate || mayBeBlocked(st) }
 	var parents []*connectors.Record
 	sel := NoFields()
 	if slices.ContainsFunc(statements, isDelete) {
@@ -171,7 +180,7 @@ func (tx transaction) lock(ctx context.Context, statements []*Statement, needs f
 		return nil, nil, err
 	}
 	current := ByKey(parents)
-	return slices.DeleteFunc(statements, func(st *Statement) bool {
+	ready = slices.DeleteFunc(statements, func(st *Statement) bool {
 		if !needs(st) {
 			return false
 		}
@@ -182,7 +191,9 @@ func (tx transaction) lock(ctx context.Context, statements []*Statement, needs f
 			results[st.Index].Deleted = tx.layout.insertable(current[st.Write.Key].Fields)
 		}
 		return err != nil
-	}), rows, nil
+	})
+	ready, err = tx.dropBlocked(ctx, ready, mayBeBlocked, results)
+	return ready, rows, err
 }
 
 // insertable removes the generated columns from the fields of a row, and returns them.
@@ -198,7 +209,7 @@ func (l *Layout) insertable(fields map[string]value.Value) map[string]value.Valu
 // sendLocked locks and reads the rows of the statements, with their child rows, and sends the statements whose
 // row has the right revision. It returns those, and stores the errors of the others in results.
 func (tx transaction) sendLocked(ctx context.Context, statements []*Statement, results []connectors.WriteResult) ([]*Statement, error) {
-	statements, rows, err := tx.lock(ctx, statements, func(st *Statement) bool { return st.Write.Kind != connectors.WriteCreate }, results)
+	statements, rows, err := tx.lock(ctx, statements, true, results)
 	if err != nil {
 		return nil, err
 	}
@@ -228,18 +239,22 @@ func (tx transaction) sendLocked(ctx context.Context, statements []*Statement, r
 
 // sendAll sends statements that must each match a row, in order.
 func (tx transaction) sendAll(ctx context.Context, statements []*Statement, last bool) error {
+	if err := tx.checkChildRows(ctx, statements); err != nil {
+		return err
+	}
 	if _, err := tx.Send(ctx, statements, SendOptions{Last: last}); err != nil {
 		return err
 	}
 	for _, st := range statements {
 		if st.Key == "" {
-			return &StatementError{st, errSkipped()}
+			return &StatementError{st, ErrSkipped()}
 		}
 	}
 	return nil
 }
 
-func errSkipped() error {
+// ErrSkipped returns the error for a statement that matched no row, although the row exists.
+func ErrSkipped() error {
 	return Problem(connectors.ClassDenied, "", "a trigger or a row security policy skipped the write")
 }
 
@@ -285,8 +300,10 @@ func (tx transaction) readBack(ctx context.Context, statements []*Statement, sel
 func (l *Layout) completeResults(statements []*Statement, found Records, results []connectors.WriteResult) error {
 	for _, st := range statements {
 		switch result, r := &results[st.Index], found[st.Key]; {
+		case st.Key == "" && st.created != nil:
+			return &StatementError{st, ErrSkipped()}
 		case st.Key == "":
-			result.Err = cmp.Or(checkRevision(st.Write, found[st.Write.Key]), errSkipped())
+			result.Err = cmp.Or(checkRevision(st.Write, found[st.Write.Key]), ErrSkipped())
 		case result.Err != nil: // see statements
 		case st.Write.Kind == connectors.WriteDelete:
 			result.Key = st.Key

@@ -263,7 +263,7 @@ func (b *writer[L]) reject(ctx context.Context, l L, st *Statement, err error) e
 	if columns == nil {
 		columns = slices.DeleteFunc(f.Columns, func(name string) bool { return table.ByName[name] == nil })
 	}
-	if f.Err.ForeignKey && st.Write.Kind == connectors.WriteDelete {
+	if f.Err.ForeignKey && st.Write.Kind == connectors.WriteDelete && f.Err.Referrer.Name == "" {
 		f.Err.Message, columns = f.Err.Message+"; other rows still refer to this row", nil
 	}
 	blame(f.Err, w, columns)

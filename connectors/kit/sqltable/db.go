@@ -32,6 +32,10 @@ type Dialect interface {
 	KeySpace(ctx context.Context, s Session, d *Definition) (string, error)
 	// Triggers describes a table's triggers. run means that those without a guard may run.
 	Triggers(ctx context.Context, s Session, d *Definition, run bool) (sqlkit.Triggers, error)
+	// ForeignKeys returns the foreign keys that refer to a table. d is any table of the connection.
+	ForeignKeys(ctx context.Context, s Session, d *Definition, table sqlkit.TableName) ([]sqlkit.ForeignKey, error)
+	// NextID returns an id for the key column that no insert will get once a row has it. It leaves out at least skip ids.
+	NextID(ctx context.Context, s Session, d *Definition, key *sqlkit.Column, skip int) (int64, error)
 	// Classify converts an error of the database. It returns nil for any other error.
 	Classify(err error) *Failure
 }
@@ -48,6 +52,8 @@ type Syntax struct {
 	// Lock and LockNoWait end a SELECT that locks its rows. They are empty if a write transaction locks
 	// the whole database.
 	Lock, LockNoWait string
+	// OrderedJoin joins two tables in their order. It is empty if Lock is.
+	OrderedJoin string
 	// DefaultValues ends an INSERT without columns.
 	DefaultValues string
 	// Mark and Unmark, if set, begin and end a transaction that writes rows, so that triggers can recognize it.
@@ -61,9 +67,9 @@ type Syntax struct {
 	PageBytes int
 }
 
-// Unchecked is the SQL for sqlkit.Statement.Unchecked: the text in place of the word INSERT, and the statements
+// Unchecked is the SQL for sqlkit.Statement.Unchecked: the texts in place of the words INSERT and UPDATE, and the statements
 // that run before and after it, if any.
-type Unchecked struct{ Before, Insert, After string }
+type Unchecked struct{ Before, Insert, Update, After string }
 
 // Definition is a table as its database describes it.
 type Definition struct {
@@ -92,7 +98,7 @@ type Detail struct {
 	Charset string
 	// TargetColumn is the column of the table Column.References that the foreign key refers to.
 	TargetColumn string
-	// AutoIncrement means that the driver reports the generated value as the last insert id.
+	// AutoIncrement means that the table has a counter for the column. The driver reports its value as the last insert id.
 	AutoIncrement bool
 	// Touched means that an update that does not set the column sets it to the current time.
 	Touched bool

@@ -130,8 +130,12 @@ func (l *Layout) insertedKey(ctx context.Context, s Session, values []sqlkit.Ass
 			return "", sqlkit.Problem(connectors.ClassInvalid, c.Name, "the server does not report the default of a key column; bind the column, or make it AUTO_INCREMENT")
 		}
 	}
-	// The stored text may differ from the written one, as that of a time with a fraction does.
-	condition, args := l.Match(l.Key, connectors.JoinKey(parts))
+	return l.storedKey(ctx, s, connectors.JoinKey(parts))
+}
+
+// storedKey returns the key of the row that was written with a key. The stored text may differ, as that of a time with a fraction does.
+func (l *Layout) storedKey(ctx context.Context, s Session, written connectors.Key) (connectors.Key, error) {
+	condition, args := l.Match(l.Key, written)
 	return l.queryKey(ctx, s, "SELECT "+l.outputs(l.Key)+" FROM "+l.Quoted+" WHERE "+condition, args,
 		sqlkit.Problem(connectors.ClassInvalid, "", "the database would round or change the key; widen its columns"))
 }

@@ -20,6 +20,7 @@ type Scope struct {
 	Counters   []string                     `yaml:"counters" doc:"numeric columns that are changed by adding a difference, for numbers that add up"`
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references; * for all"`
 	Refs       []string                     `yaml:"refs" doc:"columns without a foreign key that are synced as references, each as COLUMN=TABLE"`
+	Cascades   []string                     `yaml:"cascades" doc:"foreign keys, each as TABLE.COLUMN, through which Entente's deletes may remove or change the rows that refer to this table; * for all"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
 	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for Entente's writes; with skip, nothing is written while one would; default skip"`
 	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was emptied or rebuilt, so changed rows do not wait in the inbox"`
@@ -52,7 +53,7 @@ func (db *DB) Table(cfg connectors.ObjectConfig) (*Table, error) {
 	t := &Table{db: db, scope: scope}
 	t.Table = sqlkit.NewTable(sqlkit.TableConfig{
 		Env: db.Env, Name: scope.Table, Owner: fmt.Sprintf("%.20s_%s", cfg.Name, sqlkit.Digest(cmp.Or(scope.FirstName, scope.Table), cfg.Name)),
-		StateKey: "table_" + sqlkit.Digest(cfg.Name), Counters: scope.Counters,
+		StateKey: "table_" + sqlkit.Digest(cfg.Name), Counters: scope.Counters, Cascades: scope.Cascades, Quote: QuoteName,
 	}, executor{t})
 	return t, nil
 }

@@ -103,7 +103,7 @@ func (e executor) Classify(err error) *Failure { return e.db.failure(err) }
 // MySQL only to a user who may read the target.
 func (e executor) Explain(ctx context.Context, l *Layout, st *sqlkit.Statement, err error) *Failure {
 	f, l := e.db.failure(err), l.of(st)
-	if !f.Err.ForeignKey || l.Constraints[f.Constraint] != nil {
+	if !f.Err.ForeignKey || f.Err.Referrer.Name != "" || l.Constraints[f.Constraint] != nil {
 		return f
 	}
 	for _, a := range st.Values {
