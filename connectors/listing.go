@@ -145,8 +145,8 @@ type Summary struct {
 type Tombstone struct {
 	At time.Time // on the system's clock; zero if unknown
 	By Actor
-	// NewKey is set if the row still exists under this key, because an update has changed it. The page then also has that row.
-	NewKey Key
+	// Successor is the row under its new key, if it was not deleted but an update has changed its key. It is listed too.
+	Successor *Record
 }
 
 // ReadResult is the outcome of reading one key.

@@ -39,6 +39,7 @@ const (
 	Restore     = adminv1.InboxAction_INBOX_ACTION_RESTORE
 	Mine        = adminv1.InboxAction_INBOX_ACTION_MINE
 	Theirs      = adminv1.InboxAction_INBOX_ACTION_THEIRS
+	Both        = adminv1.InboxAction_INBOX_ACTION_BOTH
 	Copy        = adminv1.InboxAction_INBOX_ACTION_COPY
 	Match       = adminv1.InboxAction_INBOX_ACTION_MATCH
 	Link        = adminv1.InboxAction_INBOX_ACTION_LINK
@@ -201,11 +202,17 @@ func pairValues(ctx context.Context, api *API, item *adminv1.InboxItem, req *adm
 	if len(req.Pairs) == 0 {
 		return nil, adminrpc.Invalidf("choose a counterpart for at least one value")
 	}
-	change := &adminv1.SyncChange{Reason: req.Reason, Bindings: []*adminv1.BindingEdit{{System: item.System.Name}}}
+	var edits []*adminv1.DraftEdit
 	for _, key := range lists.SortedKeys(req.Pairs) {
 		one := AddValue(item.System.Name, item.Field.Name, item.Outgoing, key, req.Pairs[key])
-		change.Bindings[0].Edits = append(change.Bindings[0].Edits, one.Bindings[0].Edits...)
+		edits = append(edits, one.Bindings[0].Edits...)
 	}
+	return saveAndRetry(ctx, api, item, req, edits)
+}
+
+// saveAndRetry edits the rules of an item's system, and retries the item.
+func saveAndRetry(ctx context.Context, api *API, item *adminv1.InboxItem, req *adminv1.ResolveInboxItemRequest, edits []*adminv1.DraftEdit) (*adminv1.ResolveInboxItemResponse, error) {
+	change := &adminv1.SyncChange{Reason: req.Reason, Bindings: []*adminv1.BindingEdit{{System: item.System.Name, Edits: edits}}}
 	if _, err := api.ApplyChange(ctx, change); err != nil {
 		return nil, err
 	}
@@ -217,6 +224,13 @@ func pairValues(ctx context.Context, api *API, item *adminv1.InboxItem, req *adm
 }
 
 func approveAlways(ctx context.Context, api *API, item *adminv1.InboxItem, req *adminv1.ResolveInboxItemRequest) (*adminv1.ResolveInboxItemResponse, error) {
+	if item.ForeignKey != "" {
+		if len(req.Records) > 0 { // the setting applies to all
+			return nil, ActionError(item, req.Action)
+		}
+		edit := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_CASCADE, Value: item.ForeignKey}
+		return saveAndRetry(ctx, api, item, req, []*adminv1.DraftEdit{edit})
+	}
 	approval := proto.CloneOf(req)
 	approval.Action = Approve
 	resp, err := api.ResolveInboxItem(ctx, approval)

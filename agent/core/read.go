@@ -49,6 +49,14 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	// first listing has ended. The records of that listing are the bulk load, so they are not fresh.
 	fresh := st.ListedMillis != 0
 	past := !e.Until.IsZero()
+	if e.Rescan && t.Config.Systems[e.System].Capabilities.Table {
+		if err := links.DoubtLinks(t, e.System, t.Now-e.Elapsed.Milliseconds()); err != nil {
+			return err
+		}
+	}
+	if err := links.NoteKeyChanges(t, e.System, e.Items); err != nil {
+		return err
+	}
 	synced, err := syncListed(t, &e)
 	if err != nil {
 		return err

@@ -128,6 +128,9 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.Vanished:
 		return handleVanished(t, e)
 	case event.Restored:
+		if err := links.DoubtLinks(t, e.System, t.Now); err != nil {
+			return err
+		}
 		return waits.StartRestoreCheck(t, e.System, e.Rollback)
 	case event.RestoreChecked:
 		return handleRestoreChecked(t, e)

@@ -151,8 +151,8 @@ func (set *Systems) activeBindings() (all []*binding.Binding) {
 	return all
 }
 
-// viewKeys has the keys of a scope that, like a query, only choose what a binding sees of the same records.
-var viewKeys = []string{"leads", "resolutions", "type"}
+// viewKeys has the keys of a scope that, like a query, only choose what a binding sees of the same records, or may do to them.
+var viewKeys = []string{"cascades", "leads", "resolutions", "type"}
 
 // hasSameKeys reports whether a local key means the same record in two bindings of one object. Two files or
 // tables, for example, may use the same keys for different records.

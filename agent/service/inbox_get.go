@@ -196,6 +196,9 @@ func (s *InboxService) readUnsent(ctx context.Context, resp *adminv1.GetInboxIte
 	if system == nil || adminrpc.CallerFrom(ctx).ReadOnly || !system.Reach.Up() || system.Gate.Failure() != nil {
 		return nil
 	}
+	if resp.Item.Code == model.CodeKeyCollision {
+		return s.readCollisions(ctx, system, resp, holds)
+	}
 	var keys []connectors.Key
 	selection := connectors.Selection{Fields: append([]string{}, system.Binding.Locals(TitleField(system.Pact))...), Collections: []connectors.Collection{}}
 	for _, r := range resp.Records {

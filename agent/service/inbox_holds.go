@@ -213,8 +213,12 @@ func (v *inboxView) holdEntry(t *holdTally, sample []model.Hold) (*inboxEntry, e
 	first := &sample[0]
 	e := &inboxEntry{systems: slices.Clone(t.systems), InboxItem: &adminv1.InboxItem{
 		Id: t.id, Kind: adminv1.InboxItem_KIND_CHANGE, Severity: adminv1.InboxItem_SEVERITY_ACT, Code: first.Code, Outgoing: first.Outgoing,
-		Records: uint32(t.records), Changes: uint32(t.changes), Since: Time(first.SinceMillis), Actions: itemActions(first),
+		Records: uint32(t.records), Changes: uint32(t.changes), Since: Time(first.SinceMillis), Actions: v.withBoth(first, itemActions(first)),
+		ForeignKey: first.Referrer.Name, Grant: first.Referrer.Grant, ReusedIds: first.Reused,
 	}}
+	if first.Referrer.Cascades {
+		e.Actions = slices.Insert(e.Actions, len(e.Actions)-1, admin.Always)
+	}
 	if t.open == 0 {
 		e.Severity, e.Actions = adminv1.InboxItem_SEVERITY_NONE, slices.DeleteFunc(e.Actions, func(a adminv1.InboxAction) bool { return a == admin.Acknowledge && !first.Quiet })
 	}

@@ -39,7 +39,7 @@ func spaced(name string) string { return strings.ReplaceAll(name, "_", " ") }
 
 // describeChange returns the record and the value of a hold.
 func (v *inboxView) describeChange(h *model.Hold) (*adminv1.InboxRecord, error) {
-	out := &adminv1.InboxRecord{Id: changeID(h.System, h.Record, h.Field), Since: Time(h.SinceMillis), Actions: recordActions(h)}
+	out := &adminv1.InboxRecord{Id: changeID(h.System, h.Record, h.Field), Since: Time(h.SinceMillis), Actions: v.withBoth(h, recordActions(h))}
 	if !v.readOnly { // it may quote a value
 		out.Message = h.Message
 	}

@@ -37,7 +37,7 @@ const (
 // auditedAs has the audit log's name for each action on holds.
 var auditedAs = map[adminv1.InboxAction]string{
 	admin.Retry: "retried", admin.Skip: "skipped", admin.Acknowledge: "acknowledged",
-	admin.Mine: "decided", admin.Theirs: "decided", admin.Copy: "decided", admin.Match: "decided",
+	admin.Mine: "decided", admin.Theirs: "decided", admin.Both: "decided", admin.Copy: "decided", admin.Match: "decided",
 }
 
 var choices = map[adminv1.InboxAction]model.Choice{
@@ -167,6 +167,10 @@ func (r *resolution) resolveHolds(ctx context.Context) error {
 	if r.resp.Resolved == 0 {
 		return RefusalError(lastRefusal, "entente inbox show "+r.item.Id)
 	}
+	if r.req.Action == admin.Both { // the new ids need not wait for the next poll
+		_, err := r.Status.PollSystems(ctx, &adminv1.PollSystemsRequest{})
+		return err
+	}
 	return nil
 }
 
@@ -179,7 +183,7 @@ func (r *resolution) resolveBatch(ctx context.Context, holds []model.Hold) ([]ef
 			refusals[i], err = r.resolveHold(ctx, &holds[i])
 			return err
 		}
-		if !holds[i].IsMerged() {
+		if !holds[i].IsMerged() && r.req.Action != admin.Both {
 			steps.Go(resolve)
 		} else if err := resolve(); err != nil { // it calls the system, which must not get a burst
 			_ = steps.Wait() // one error is enough
@@ -190,6 +194,9 @@ func (r *resolution) resolveBatch(ctx context.Context, holds []model.Hold) ([]ef
 }
 
 func (r *resolution) resolveHold(ctx context.Context, h *model.Hold) (effect.Refusal, error) {
+	if r.req.Action == admin.Both {
+		return r.keepBoth(ctx, h)
+	}
 	if action := r.req.Action; action != admin.Retry {
 		result, err := r.Command(func(now int64) event.Event {
 			return event.ResolveHoldCommand{

@@ -75,7 +75,7 @@ func TestLogNamesTheNewKey(t *testing.T) {
 		f.Await("the first listing", func(item connectors.Item) bool { return item.Key == "1" })
 		f.Exec("UPDATE items SET id = 11")
 		f.Await("the new key", func(item connectors.Item) bool {
-			return item.Key == "1" && item.Deleted != nil && item.Deleted.NewKey == "11"
+			return item.Key == "1" && item.Deleted != nil && item.Deleted.Successor != nil && item.Deleted.Successor.Key == "11"
 		})
 	})
 }

@@ -3,6 +3,7 @@
 package postgres_test
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 
@@ -76,7 +77,7 @@ func TestLogNamesTheNewKey(t *testing.T) {
 	f.exec("UPDATE items SET id = id + 10 WHERE id < 3; UPDATE items SET id = 21 WHERE id = 11; DELETE FROM items WHERE id IN (3, 12)")
 	items := f.until("1", "2", "3", "21")
 	for key, want := range map[connectors.Key]connectors.Key{"1": "21", "2": "", "3": ""} {
-		if got := items[key].Deleted; got == nil || got.NewKey != want {
+		if got := items[key].Deleted; got == nil || cmp.Or(got.Successor, &connectors.Record{}).Key != want {
 			t.Errorf("row %s is listed with %+v, want the new key %q", key, got, want)
 		}
 	}

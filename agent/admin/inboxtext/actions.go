@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // Label is the wording of an action.
@@ -37,7 +38,11 @@ var labels = map[adminv1.InboxAction]Label{
 	admin.Restore: {"Restore the replaced {field}", "It overwrites the current one on both sides.", "Restored the {field}. It is being written to both sides."},
 	admin.Mine:    {"Use the values of {system}", "They overwrite those of {other}, which can be restored.", "Both sides get the values of {system}."},
 	admin.Theirs:  {"Use the values of {other}", "They overwrite those of {system}, which can be restored.", "Both sides get the values of {other}."},
-	admin.Copy:    {"They are different: copy them", "Each side gets the other’s {nouns}. Any that both have will exist twice.", "The {nouns} are being copied."},
+	admin.Both: {
+		"Keep both", "The {row/rows} in {system} {gets a new id/get new ids}, and the rows that refer to {it/them} follow. Both sides then get both rows.",
+		"Gave {count} {a new id/new ids}. Both sides get both rows.",
+	},
+	admin.Copy: {"They are different: copy them", "Each side gets the other’s {nouns}. Any that both have will exist twice.", "The {nouns} are being copied."},
 	admin.Match: {
 		"They are the same: link them", "{nouns} with the same key, number or compared fields are linked, and the others are copied.", "The {nouns} are being linked.",
 	},
@@ -120,6 +125,11 @@ func labelTemplate(item *adminv1.InboxItem, action adminv1.InboxAction) Label {
 		return Label{Text: "Try again", Done: "Entente is trying to sign in again."}
 	case action == admin.Retry && item.Code == model.CodeLinkUnreadable && item.Outgoing:
 		l.Text, l.Warning = "Share as a new {noun}", "If {other} has it already, it is created there a second time."
+	case action == admin.Always && item.ForeignKey != "":
+		return Label{
+			"Always allow", "From now on, a delete here also deletes or changes the rows that refer to it through {key}. Undo cannot bring those back.",
+			"Saved. Retrying {count}.",
+		}
 	case action == admin.Retry && isEntry:
 		l.Text = "Retry " + pick(item.Changes, "the {field}", "{entries}")
 	case action != admin.Skip:
@@ -197,6 +207,16 @@ func Waiting(r *adminv1.InboxRecord) string {
 		label += " by " + v.Author
 	}
 	return label + ": " + cmp.Or(text, "(empty)")
+}
+
+// Rows describes the different rows that have one key, each as in "In shop: customer “Ann”, id “7”".
+func Rows(r *adminv1.InboxRecord) []string {
+	return lists.Map(r.Rows, func(row *adminv1.InboxRow) string {
+		columns := lists.Map(row.Columns, func(c *adminv1.InboxColumn) string {
+			return c.Name + " " + cmp.Or(quoteAll([]string{c.Text}), "(empty)")
+		})
+		return "In " + cmp.Or(row.System.GetTitle(), "the sync") + ": " + strings.Join(columns, ", ")
+	})
 }
 
 // Source says who entered a value and where, as in "Tom Okafor in Jira". It is empty if neither is known.

@@ -160,6 +160,15 @@ func variantsOf(item *adminv1.InboxItem) (all []string) {
 	if fieldType.IsCollection() {
 		all = append(all, "/entry")
 	}
+	if item.Grant != "" {
+		all = append(all, "/grant")
+	}
+	if item.ForeignKey != "" {
+		all = append(all, "/key")
+	}
+	if item.ReusedIds {
+		all = append(all, "/reused")
+	}
 	if item.Statement {
 		all = append(all, "/statement")
 	}
@@ -247,6 +256,13 @@ func expand(name string, item *adminv1.InboxItem) (text string, isName bool) {
 		return some(item.Changes, FieldNoun(item.Field)), false
 	case "changes":
 		return admin.Count(item.Changes, "change"), false
+	case "key":
+		if item.ForeignKey == "*" {
+			return "any foreign key", false
+		}
+		return item.ForeignKey, true
+	case "grant":
+		return item.Grant, true
 	case "missing":
 		return missing(item), true
 	}

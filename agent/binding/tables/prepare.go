@@ -48,6 +48,7 @@ func Prepare(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema, pl
 			return sqlschema.Script{}, err
 		}
 		p.moves = append(p.moves, advances...)
+		p.keepIDs(place, collisions)
 	}
 	access, err := db.Access(ctx, p.uses)
 	if err != nil {
@@ -360,6 +361,26 @@ func (p *planner) limitSequences(place *Place) {
 			c.Generate = ""
 			p.notes.Add("this database cannot generate the numbers, so an application must supply them", t.Name+"."+c.Name)
 		}
+	}
+}
+
+// keepIDs keeps an existing SQLite table from giving the id of a deleted row to a new row. The other side would take that for an
+// edit, and its rows that refer to the old row would then belong to the new one. The statements of a collision do that too.
+func (p *planner) keepIDs(place *Place, collisions []Collision) {
+	if place.New || !place.View.PrimaryKey || len(place.View.Key) != 1 {
+		return
+	}
+	c := place.Column(place.View.Key[0])
+	if c == nil || c.Sequence == nil || !c.Sequence.Fixed {
+		return
+	}
+	switch name := place.Qualify(c.Name); {
+	case slices.ContainsFunc(collisions, func(other Collision) bool { return other.Column == name && len(other.Statements) > 0 }):
+	case c.Sequence.KeyClause == "" || place.SendsOnly():
+		p.notes.Add("SQLite gives the id of a deleted row to the next one, which the other side then takes for the old row; "+
+			"declare the key as INTEGER PRIMARY KEY AUTOINCREMENT", name)
+	default:
+		p.moves = append(p.moves, p.KeepIDs(place.Table, c)...)
 	}
 }
 

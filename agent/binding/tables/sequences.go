@@ -226,6 +226,11 @@ func Collisions(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema,
 			}
 			share, ok := shareOf(s, place, f, c, role)
 			if !ok {
+				stray, err := findStray(ctx, db, s, place, f)
+				if err != nil {
+					return nil, err
+				}
+				all = append(all, stray...)
 				continue
 			}
 			r, problem := share.idRange()
@@ -263,10 +268,7 @@ func advanceOwnSequences(ctx context.Context, db sqlschema.Database, s *sqlschem
 		if c == nil || c.Sequence == nil || c.Generate != sqlschema.GenerateSequence || f.Column == nil {
 			continue
 		}
-		r := sqlschema.Range{Min: c.Sequence.Min, Max: c.Sequence.Max}
-		if first := cmp.Or(f.Column.PartnerIDs, defaultPartnerIDs(s.Dialect, s.IDMax(place.Table, c))); r.Min < first {
-			r.Max = min(r.Max, first-1)
-		}
+		r := ownRange(s, place.Table, f, c)
 		at, err := readPosition(ctx, prober, place.Table, c, r)
 		if err != nil {
 			return nil, err
@@ -276,6 +278,34 @@ func advanceOwnSequences(ctx context.Context, db sqlschema.Database, s *sqlschem
 		}
 	}
 	return statements, nil
+}
+
+// ownRange returns the range of a PostgreSQL sequence in a pact without a partner; see advanceOwnSequences.
+func ownRange(s *sqlschema.Schema, t *sqlschema.Table, f *pact.Field, c *sqlschema.Column) sqlschema.Range {
+	r := sqlschema.Range{Min: c.Sequence.Min, Max: c.Sequence.Max}
+	if first := cmp.Or(f.Column.PartnerIDs, defaultPartnerIDs(s.Dialect, s.IDMax(t, c))); r.Min < first {
+		r.Max = min(r.Max, first-1)
+	}
+	return r
+}
+
+// findStray returns the collision of a PostgreSQL sequence that has left its range in a pact without a partner, if any. It makes no
+// query for a sequence that is in its range.
+func findStray(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema, place *Place, f *pact.Field) ([]Collision, error) {
+	c := place.Column(f.Name)
+	prober, ok := db.(sqlschema.Prober)
+	if !ok || len(place.View.Members)+len(place.View.Former) > 1 || place.SendsOnly() || c.Generate != sqlschema.GenerateSequence || f.Column == nil {
+		return nil, nil
+	}
+	r := ownRange(s, place.Table, f, c)
+	if c.Sequence.Next <= r.Max || r.Max == c.Sequence.Max {
+		return nil, nil
+	}
+	at, err := readPosition(ctx, prober, place.Table, c, r)
+	if problem, statements := checkPosition(s, place.Table, c, r, at); err == nil && problem != "" {
+		return []Collision{{place.View.Record, place.Qualify(c.Name), problem, statements}}, nil
+	}
+	return nil, err
 }
 
 // offsetOf returns a site's auto_increment_offset, by which MySQL sites interleave their ids. If both servers already

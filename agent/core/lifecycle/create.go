@@ -111,6 +111,10 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 	if awaitReference(p, life.Op.ID()) {
 		return
 	}
+	if old := p.Shared.Predecessor; old != nil && !old.Ready {
+		p.WaitLonger("the row's primary key was changed, and the delete of the old key is not decided yet")
+		return
+	}
 	in := planCreate(p)
 	if in == nil {
 		return
@@ -216,6 +220,9 @@ func startCreate(p *CreateInput, in *plan.Intent) {
 		w.Correlation = p.Correlation(p.Pact, in.Record)
 	}
 	w.ImpliedKey = p.Shared.ImpliedKey
+	if old := p.Shared.Predecessor; old != nil {
+		w.Replaces, w.IfRevision = old.Key, old.Revision
+	}
 	p.StartWrite(in, w)
 }
 

@@ -219,7 +219,7 @@ func applyDeletePolicy(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Re
 	// The intent files the policy's values under the lifecycle register, because the delete has caused them.
 	in.Fields.Set(crdt.FieldLifecycle, plan.FieldWrite{Writes: shadow.TupleFrom(writes), Version: version})
 	if policy.Delete && len(unblocking) == 0 {
-		if deferDeleteIfReferenced(p.Planner, life, d.Referrers) {
+		if deferDeleteForSuccessor(p.Planner, life, d) || deferDeleteIfReferenced(p.Planner, life, d.Referrers) {
 			return
 		}
 		in.Kind = connectors.WriteDelete
@@ -247,11 +247,30 @@ func deferDeleteIfReferenced(p *plan.Planner, life *crdt.Register, referrers pla
 	return true
 }
 
-// RetryDelete repeats, with backoff, a delete that a system has rejected with the given message. The likely cause is a foreign
-// key in a row that the agent does not know.
-func RetryDelete(p *plan.Planner, in *plan.Intent, message string) {
-	h := model.Hold{Record: in.Record, Key: in.Key, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID}
-	retryDelete(p, h, in.Attempts, "this system rejected the delete, probably because other records refer to it; it is retried: "+message)
+// RetryDelete repeats, with backoff, a delete that a system has rejected. The likely cause is a foreign key in a row that the
+// agent does not know.
+func RetryDelete(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
+	h := model.Hold{Record: in.Record, Key: in.Key, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID, Referrer: fault.Referrer}
+	reason := fault.Message
+	if fault.Referrer.Name == "" {
+		reason = "this system rejected the delete, probably because other records refer to it; it is retried: " + reason
+	}
+	retryDelete(p, h, in.Attempts, reason)
+}
+
+// deferDeleteForSuccessor puts off the delete of a row that has only got another primary key, and reports whether it did. The hold
+// lets the create of the row's successor take the row over.
+func deferDeleteForSuccessor(p *plan.Planner, life *crdt.Register, d *plan.RemoteDeletion) bool {
+	if !d.AwaitsSuccessor {
+		return false
+	}
+	h := model.Hold{Record: p.Shadow.ID, Key: p.Shadow.Key, Version: life.Op.ID()}
+	retryDelete(p, h, p.Attempts, "only its primary key was changed; it waits for the row with the new key")
+	if !d.Successor.IsZero() {
+		p.Do(plan.EndBackoff{Item: model.RecordItem(d.Successor)})
+		p.Enqueue(model.RecordItem(d.Successor))
+	}
+	return true
 }
 
 // retryDelete opens the hold h for a blocked delete, and queues the record with backoff. The hold is quiet for the first
@@ -260,6 +279,7 @@ func retryDelete(p *plan.Planner, h model.Hold, attempts uint64, reason string) 
 	old, _ := p.Hold(h.Record, "")
 	// The count of attempts starts again in a dry run and after a restart, but the delete is as blocked as before.
 	alerts := old.Code == model.CodeReferenced && old.Version == h.Version && !old.Quiet
+	alerts = alerts || h.Referrer.Grant != "" // waiting cannot help
 	h.Code, h.Quiet, h.Message = model.CodeReferenced, !alerts && attempts < quietDeleteAttempts, "the record was deleted on another side, but "+reason
 	p.OpenHold(h)
 	p.BackOff(attempts, 0, "other records refer to it")

@@ -56,6 +56,9 @@ func emitAbsence(t *txn.Txn, system string, id crdt.RecordID, v value.Value) err
 
 // ReceiveAbsence updates the holds for an absence register in all systems of its pact.
 func ReceiveAbsence(t *txn.Txn, key crdt.Key) error {
+	if err := indexKeyChange(t, key); err != nil {
+		return err
+	}
 	for _, system := range t.SystemsForKey(key) {
 		if err := UpdateAbsenceHold(t, system, key.Record, key.Field); err != nil {
 			return err

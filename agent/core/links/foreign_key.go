@@ -119,6 +119,9 @@ func pollListing(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
 
 // AdvanceForeignKeys enqueues the rows that have waited for a listing of a system, once that listing is processed.
 func AdvanceForeignKeys(t *txn.Txn, system string) error {
+	if doubted, err := advanceDoubt(t, system); err != nil || doubted {
+		return err
+	}
 	// AwaitedMillis is the earliest start of a listing for which a row waits, or 0 if no row waits.
 	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil || st.AwaitedMillis == 0 {
@@ -270,6 +273,9 @@ func NewTarget(t *txn.Txn, rc *plan.Context, old *model.Hold, existing bool) (*p
 		since = old.SinceMillis
 	}
 	for _, g := range newTargets(t, rc) {
+		if d, err := awaitDoubted(t, g.ForeignKey); err != nil || d != nil {
+			return d, err
+		}
 		waiting, brief, err := awaitLocalTarget(t, rc, g, since)
 		if err != nil {
 			return nil, err
@@ -318,6 +324,9 @@ func (b *blocker) dependency(k plan.ForeignKey) *plan.Dependency {
 // If onlyDisputed is set, it returns only a disputed target, whose key names another row at the site that set the foreign key.
 func MissingKeyTarget(t *txn.Txn, rc *plan.Context, id crdt.RecordID, onlyDisputed bool) (*plan.Dependency, error) {
 	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
+		if d, err := awaitDoubted(t, k); err != nil || d != nil {
+			return d, err
+		}
 		b, err := findBlocker(t, rc.System, id, k)
 		if err != nil {
 			return nil, err
@@ -346,6 +355,12 @@ func OutdatedKeyTargets(t *txn.Txn, rc *plan.Context) (all map[crdt.Field]*plan.
 		}
 		// The row already has the pact's version of this foreign key.
 		if want == rc.Shadow.Field(k.Field.Name).Version.ID {
+			continue
+		}
+		if d, err := awaitDoubted(t, k); err != nil {
+			return nil, err
+		} else if d != nil {
+			all[k.Field.Name] = d
 			continue
 		}
 		if b, err := findBlocker(t, rc.System, rc.Shadow.ID, k); err != nil {

@@ -68,3 +68,24 @@ func ParseEnding(v value.Value, err error) (e Ending, ended bool) {
 	at, _ := v.Get("at")
 	return Ending{Closed: closed.AsBool(), AtMillis: at.AsInt()}, ended && err == nil
 }
+
+// KeyChange reports to other sites that a row still exists, but under another primary key. A crdt.AbsenceField may contain a
+// KeyChange instead of an [Absence]. The record's delete follows, and so does a record with the new key.
+type KeyChange struct {
+	// To is the natural ID of the new key.
+	To crdt.RecordID
+}
+
+// Value encodes c.
+func (c KeyChange) Value() value.Value {
+	return value.Map(map[string]value.Value{"key": value.Bytes(c.To[:])})
+}
+
+// ParseKeyChange is like [ParseEnding] for a KeyChange.
+func ParseKeyChange(v value.Value, err error) (c KeyChange, changed bool) {
+	to, _ := v.Get("key")
+	if err != nil || len(to.AsBytes()) != len(c.To) {
+		return c, false
+	}
+	return KeyChange{crdt.RecordID(to.AsBytes())}, true
+}

@@ -26,6 +26,8 @@ type Fault struct {
 	KeyTaken bool
 	// ForeignKey is true if a write refers to a record that does not exist, or deletes a record that others refer to.
 	ForeignKey bool
+	// Referrer is the foreign key that blocks a delete, if it is known.
+	Referrer connectors.Referrer
 	// Status is the HTTP status, or 0.
 	Status int
 	// Unsupported is true if the record cannot have the value of Field, and no setting or permission would change that.
@@ -69,7 +71,7 @@ func FaultOf(err error) *Fault {
 		if f.Message == "" && e.Class != connectors.ClassNotFound { // the sync rules have their own message for a missing record
 			f.Message = describeBare(e)
 		}
-		f.Moved, f.Status = e.Moved, e.Status
+		f.Moved, f.Status, f.Referrer = e.Moved, e.Status, e.Referrer
 		f.Unsupported = e.Unsupported && e.Class == connectors.ClassInvalid
 		f.Taken = e.Taken && e.Class == connectors.ClassInvalid
 		f.KeyTaken, f.ForeignKey = f.Taken && e.KeyTaken, e.ForeignKey && e.Class == connectors.ClassInvalid

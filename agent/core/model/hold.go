@@ -50,6 +50,10 @@ type Hold struct {
 	Subject crdt.Field
 	// Rival is the other local record with the same natural key, for CodeDuplicateKey.
 	Rival connectors.Key
+	// Referrer is the foreign key that blocks a delete, for CodeReferenced. It is zero if the database has not named one.
+	Referrer connectors.Referrer
+	// Reused is true for CodeKeyCollision if the database has lost a row, and has given its id to the held row.
+	Reused bool
 	// Refusal is set if the agent retries the held write by itself.
 	Refusal Refusal
 }
@@ -179,11 +183,14 @@ func (h *Hold) IsRefusal() bool { return h.Refusal.Group != "" }
 
 // Cause returns an ID that is the same for all holds that one action would fix, such as adding a missing mapping. It is a hash
 // of the system, the code, the field and the direction. For a refused write it also covers the system's reason, without the
-// particulars of the record. The holds of one cause are a single item wherever holds are listed, counted or reported.
+// particulars of the record, and for a blocked delete the foreign key. The holds of one cause are a single item wherever holds are listed, counted or reported.
 func (h *Hold) Cause() string {
-	reason := ""
-	if h.HasVendorReason() { // for other holds, the code says it all
+	reason := h.Referrer.Name // for most holds, the code says it all
+	switch {
+	case h.HasVendorReason():
 		reason = strings.Join(strings.Fields(particulars.ReplaceAllString(h.Message, " ")), " ")
+	case h.Reused:
+		reason = "reused"
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t %q", h.System, h.Code, h.CauseField(), h.Outgoing, reason))
 	return hex.EncodeToString(sum[:4])

@@ -276,6 +276,9 @@ func loadResolve(r *run, confirmed *stages.Confirmed, captured *stages.Captured)
 		return in
 	}
 	d := &in.Deletion
+	var err error
+	d.Successor, d.AwaitsSuccessor, err = links.AwaitedSuccessor(r.t, r.System, r.ID)
+	r.check(err)
 	// If other records block the delete, the agent may first update the row: to free the unique values that waiting creates have
 	// claimed, or to clear its foreign keys to rows that are deleted too.
 	if d.Referrers = loadReferrers(r); r.HoldCode(r.ID) == model.CodeReferenced {

@@ -245,6 +245,7 @@ func loadShared(r *run, p *stages.Planners) *plan.SharedFacts {
 	r.check(links.LoadSame(t, rc, r.ID, shared))
 	r.check(links.LoadExisting(t, rc, &life, shared))
 	shared.ForeignKey, shared.Reference = get(links.MissingKeyTarget(t, rc, r.ID, false))(r), get(refs.MissingTarget(t, r.System, r.ID))(r)
+	shared.Predecessor = get(links.Predecessor(t, r.System, r.ID))(r)
 	r.check(refs.LoadTargets(t, p.Fields, nil))
 	loadInputs(r, r.ID)
 	return shared

@@ -26,6 +26,18 @@ type RemoteDeletion struct {
 	// DeadTargets lists the row's foreign keys whose targets, the rows that they name, are deleted too. Two such rows can block
 	// each other's delete.
 	DeadTargets []crdt.Field
+	// AwaitsSuccessor is true if the row has only got another primary key, and the record with that key has yet to be created here.
+	// Successor is that record, or zero if it has not arrived.
+	AwaitsSuccessor bool
+	Successor       crdt.RecordID
+}
+
+// Predecessor is the row that had a new record's values before its primary key was changed.
+type Predecessor struct {
+	Key      connectors.Key
+	Revision string
+	// Ready is true if the delete of the row's own record has arrived, and has passed its checks.
+	Ready bool
 }
 
 // Referrers describes the synced records that refer to a record, such as the orders of a customer. They delay its delete.

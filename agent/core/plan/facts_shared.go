@@ -60,6 +60,8 @@ type SharedFacts struct {
 	ForeignKey *Dependency
 	// Reference is the target of a reference that must be created first, such as the parent of a subtask, or nil.
 	Reference *Dependency
+	// Predecessor is the row that the create takes over, or nil.
+	Predecessor *Predecessor
 	// ImpliedKey is the local key that the new row will have; see connectors.Write.ImpliedKey.
 	ImpliedKey connectors.Key
 }

@@ -167,8 +167,9 @@ func holdCollision(p *IdentifyInput, h model.Hold, differing []crdt.Field) {
 		"choose between the values of %s and theirs; otherwise give one of them another key",
 		other, p.Pact.Record, strings.Join(names, ", "), p.System)
 	if life := p.Life(p.ID); plan.CameFrom(p.Env, p.System, &life.Op) {
+		h.Reused = true
 		h.Message = fmt.Sprintf("this id was used twice: the database lost one %s in a failover, restore or TRUNCATE, and gave its id to another. "+
-			"Nothing was overwritten. To keep both, change the id of the new %[1]s in that database, and the lost %[1]s comes back. They differ in: %[2]s",
+			"Nothing was overwritten. If you keep both, the new %[1]s gets another id, and the lost %[1]s comes back. They differ in: %[2]s",
 			p.Pact.Record, strings.Join(names, ", "))
 	}
 	p.Do(plan.IndexUnlinked{})

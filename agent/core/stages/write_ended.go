@@ -258,7 +258,7 @@ func holdRefused(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	unblocksDelete := in.Kind == connectors.WriteUpdate && in.AppliesDelete() && p.Sys.OnDelete.Delete
 	switch {
 	case blockedDelete, unblocksDelete:
-		lifecycle.RetryDelete(p.Planner, in, fault.Message)
+		lifecycle.RetryDelete(p.Planner, in, fault)
 	case in.AppliesDelete():
 		// The system has refused the binding's on_delete for another reason, so an operator must look at it.
 		p.OpenHold(model.Hold{

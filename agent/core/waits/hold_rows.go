@@ -132,6 +132,7 @@ func encodeHold(h *model.Hold) *agentv1.Hold {
 	m := &agentv1.Hold{
 		Field: string(h.Field), Key: string(h.Key), Number: h.Number, Code: h.Code, Message: h.Message, SinceMillis: h.SinceMillis,
 		Outgoing: h.Outgoing, Quiet: h.Quiet, Version: table.EncodeOpID(h.Version), Value: h.Value, Rival: string(h.Rival), Subject: string(h.Subject),
+		Referrer: h.Referrer.Name, ReferrerGrant: h.Referrer.Grant, ReferrerCascades: h.Referrer.Cascades, Reused: h.Reused,
 	}
 	if r := &h.Refusal; h.IsRefusal() {
 		m.Refusal = &agentv1.Refusal{
@@ -146,6 +147,7 @@ func decodeHold(d *table.Decoder, m *agentv1.Hold) *model.Hold {
 	h := &model.Hold{
 		Field: crdt.Field(m.Field), Key: connectors.Key(m.Key), Number: m.Number, Code: m.Code, Message: m.Message, SinceMillis: m.SinceMillis,
 		Outgoing: m.Outgoing, Quiet: m.Quiet, Version: d.OpID(m.Version), Value: m.Value, Rival: connectors.Key(m.Rival), Subject: crdt.Field(m.Subject),
+		Referrer: connectors.Referrer{Name: m.Referrer, Grant: m.ReferrerGrant, Cascades: m.ReferrerCascades}, Reused: m.Reused,
 	}
 	if r := m.Refusal; r != nil {
 		h.Refusal = model.Refusal{

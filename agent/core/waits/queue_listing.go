@@ -15,6 +15,21 @@ import (
 // maxUnreadWait limits the wait for unread listed records, since one of them may never be readable.
 const maxUnreadWait = time.Hour
 
+// HasUnreadSince reports whether a local record awaits a read, unless the wait that began at sinceMillis has lasted for maxUnreadWait.
+// The caller is woken to ask again.
+func HasUnreadSince(t *txn.Txn, system string, sinceMillis int64) (unread bool, err error) {
+	if t.Now-sinceMillis > maxUnreadWait.Milliseconds() {
+		return false, nil
+	}
+	if unread, err = HasUnreadLinked(t, system); err == nil && !unread {
+		unread, err = HasUnreadUnlinked(t, system)
+	}
+	if unread {
+		t.WakeAt(t.Now + model.MinRetryDelay.Milliseconds())
+	}
+	return unread, err
+}
+
 // PollListingProcessed reports whether the agent has seen all records that a system had at sinceMillis. That is so if a listing
 // that started at or after that time is complete, and all its unlinked records have been read. After maxUnreadWait, a complete
 // listing suffices. Thousands of records may ask, so the function caches its result, and scans the queue at most once per

@@ -91,6 +91,12 @@ func (d *draft) has(path ...string) bool { return d.node(path...).Shape() != yam
 // text returns the scalar under the keys of path, or "".
 func (d *draft) text(path ...string) string { return scalarText(d.node(path...)) }
 
+// scopeList returns a list of the scope, which may also be written as one text with commas.
+func (d *draft) scopeList(key string) []string {
+	n := d.node("system", "scope", key)
+	return append(lists.Map(n.Items(), scalarText), strings.FieldsFunc(scalarText(n), func(r rune) bool { return r == ',' })...)
+}
+
 // set sets a value, or removes it if value is "". Like all edits of the text, it reports a failure in d.Err.
 func (d *draft) set(value string, path ...string) {
 	if value != "" && !d.has(path[0]) { // keep match and on_create above the long list of fields
@@ -258,6 +264,8 @@ func pathOf(e *adminv1.DraftEdit) string {
 		return "/" + e.Key
 	case adminv1.DraftEdit_KIND_BRAKE:
 		return "/brakes"
+	case adminv1.DraftEdit_KIND_CASCADE:
+		return "/system/scope/cascades"
 	case adminv1.DraftEdit_KIND_ROUTES:
 		return "/routes"
 	case adminv1.DraftEdit_KIND_NOTES:
@@ -309,6 +317,9 @@ func (d *draft) apply(e *adminv1.DraftEdit) error {
 		return d.setSwitch(e.Key, e.Value == "true")
 	case adminv1.DraftEdit_KIND_BRAKE:
 		d.set(e.Value, "brakes", e.Key)
+		return nil
+	case adminv1.DraftEdit_KIND_CASCADE:
+		d.set(scaffold.FormatList(lists.Add(d.scopeList("cascades"), e.Value)), "system", "scope", "cascades")
 		return nil
 	case adminv1.DraftEdit_KIND_ROUTES:
 		return d.setRoutes(e.Routes)

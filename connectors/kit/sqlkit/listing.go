@@ -123,10 +123,7 @@ func (t *Table[L]) ListChanges(ctx context.Context, q connectors.Query, changes 
 			r.Logged = c.At
 			items = append(items, listed(r, q))
 		} else if c.Deleted {
-			tombstone := &connectors.Tombstone{At: c.At}
-			if found[newKeys[key]] != nil {
-				tombstone.NewKey = newKeys[key]
-			}
+			tombstone := &connectors.Tombstone{At: c.At, Successor: found[newKeys[key]]}
 			items, deleted = append(items, connectors.Item{Key: key, Deleted: tombstone}), append(deleted, key)
 		}
 	}

@@ -55,6 +55,14 @@ func (s *Schema) Move(t *Table, c *Column, r Range) []string {
 	return append(s.addAutoIncrement(t, c), "DELETE FROM sqlite_sequence WHERE name = "+s.QuoteText(t.Name), s.startAt(t, r))
 }
 
+// KeepIDs returns the statements that keep an SQLite table without AUTOINCREMENT from giving the id of a deleted row to a new row.
+// c.Sequence must have a KeyClause. The counter must start at the highest id, which could otherwise be used once more.
+func (s *Schema) KeepIDs(t *Table, c *Column) []string {
+	return append(s.addAutoIncrement(t, c), fmt.Sprintf(
+		"INSERT INTO sqlite_sequence (name, seq) SELECT %s, (SELECT max(coalesce(max(%s), 0), 0) FROM %s) WHERE %[1]s NOT IN (SELECT name FROM sqlite_sequence)",
+		s.QuoteText(t.Name), s.Quote(c.Name), s.QuoteTable(t.Name)))
+}
+
 // startAt returns the statement that sets the counter of an SQLite table that has none yet.
 func (s *Schema) startAt(t *Table, r Range) string {
 	return fmt.Sprintf("INSERT INTO sqlite_sequence (name, seq) VALUES (%s, %d)", s.QuoteText(t.Name), r.Min-1)

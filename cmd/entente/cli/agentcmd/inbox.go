@@ -185,7 +185,7 @@ func writeItem(w *render.Text, agent *Session, resp *adminv1.GetInboxItemRespons
 			break // the records have their own
 		}
 		args := append([]string{admin.ActionName(action)}, actionFlags(item, action)...)
-		if resp.Revision != "" && (item.Kind != adminv1.InboxItem_KIND_CHANGE || action == admin.Skip) {
+		if resp.Revision != "" && (item.Kind != adminv1.InboxItem_KIND_CHANGE || action == admin.Skip || action == admin.Both) {
 			args = append(args, "--confirm", resp.Revision)
 		}
 		writeAction(w, "", inboxtext.LabelOf(item, nil, action), agent.CommandLine("inbox resolve", itemArgs(item.Id, req.All, args...)...))
@@ -230,6 +230,7 @@ func writeItemRecord(w *render.Text, agent *Session, item *adminv1.InboxItem, r 
 	if item.Kind == adminv1.InboxItem_KIND_CONFLICT {
 		lines = []string{lines[0], describeSide("Current", r.Current), describeSide("Replaced", r.Waiting)}
 	}
+	lines = append(lines, inboxtext.Rows(r)...)
 	if r.OrderUncertain {
 		lines = append(lines, "The replaced edit may have been the later one.")
 	}
@@ -273,7 +274,8 @@ func newInboxResolve() *cobra.Command {
   pair                      save the counterparts in --pair, and retry
   approve, reject, always   decide on a mass change; always also allows such edits of the table from now on
   keep, restore             close conflicts with the current value, or one conflict with the replaced value
-  mine, theirs              choose whose values rows with the same primary key get
+  mine, theirs, both        choose whose values rows with the same primary key get, or give the row here a new id
+  always                    let deletes cascade through the item's foreign key from now on
   match, copy               link the records that both sides had before the sync, or copy them
   link, merge, replace      link a record to --target, merge it with its duplicate, or sync it instead of that
   secret                    test and save the password or token in --secret-file

@@ -174,7 +174,7 @@ func readFix(r *web.Request, req *adminv1.ResolveInboxItemRequest) {
 		if req.Target == "" {
 			r.Reject("enter the number of the record to link")
 		}
-	case admin.Approve, admin.Always, admin.Reject, admin.Keep, admin.Restore, admin.Skip, admin.Acknowledge:
+	case admin.Approve, admin.Always, admin.Both, admin.Reject, admin.Keep, admin.Restore, admin.Skip, admin.Acknowledge:
 		if req.Revision == "" && (len(req.Records) == 0 || req.Action == admin.Keep || req.Action == admin.Restore) { // the API would accept unseen changes
 			r.Reject("the form was incomplete, so nothing was done")
 		}

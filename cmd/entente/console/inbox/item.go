@@ -79,6 +79,7 @@ type secret struct {
 type recordRow struct {
 	*adminv1.InboxRecord
 	Name, URL, Where, Change, State string
+	Sides                           []string // the different rows that have one key
 	Buttons                         []button
 	CanLink                         bool
 	// Choices are the two values of a conflict, and Use labels the button that applies one.
@@ -258,9 +259,10 @@ func (d *itemData) describeRecord(r *adminv1.InboxRecord) recordRow {
 	if len(d.Pairs) != 1 { // otherwise the fix shows the value
 		row.Change = inboxtext.Waiting(r)
 	}
+	row.Sides = inboxtext.Rows(r)
 	for _, action := range r.Actions {
 		isShared := slices.Contains(d.Actions, action)
-		decidesOne := action == admin.Skip && len(d.Pairs) == 0 && r.Decision != admin.Skip || action == admin.Mine || action == admin.Theirs
+		decidesOne := action == admin.Skip && len(d.Pairs) == 0 && r.Decision != admin.Skip || action == admin.Mine || action == admin.Theirs || action == admin.Both
 		switch {
 		case action == admin.Link:
 			row.CanLink = true

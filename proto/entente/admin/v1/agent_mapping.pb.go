@@ -58,6 +58,8 @@ const (
 	DraftEdit_KIND_ADD_RECEIVED DraftEdit_Kind = 15
 	// Set the brake key, such as "change_out", to value. An empty value restores the default.
 	DraftEdit_KIND_BRAKE DraftEdit_Kind = 16
+	// Add the foreign key value to the scope's setting cascades.
+	DraftEdit_KIND_CASCADE DraftEdit_Kind = 45
 )
 
 // Enum value maps for DraftEdit_Kind.
@@ -80,6 +82,7 @@ var (
 		14: "KIND_ADD_SENT",
 		15: "KIND_ADD_RECEIVED",
 		16: "KIND_BRAKE",
+		45: "KIND_CASCADE",
 	}
 	DraftEdit_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":       0,
@@ -99,6 +102,7 @@ var (
 		"KIND_ADD_SENT":          14,
 		"KIND_ADD_RECEIVED":      15,
 		"KIND_BRAKE":             16,
+		"KIND_CASCADE":           45,
 	}
 )
 
@@ -2104,7 +2108,7 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x04when\x18\x01 \x01(\tR\x04when\x12\x1f\n" +
 	"\vlocal_field\x18\x02 \x01(\tR\n" +
 	"localField\x12\x14\n" +
-	"\x05value\x18\x03 \x01(\tR\x05value\"\x8e\x05\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\"\xa0\x05\n" +
 	"\tDraftEdit\x124\n" +
 	"\x04kind\x18\x01 \x01(\x0e2 .entente.admin.v1.DraftEdit.KindR\x04kind\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x10\n" +
@@ -2113,7 +2117,7 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\atrigger\x18\x05 \x01(\v2\x19.entente.admin.v1.TriggerR\atrigger\x12\x12\n" +
 	"\x04when\x18\x06 \x01(\tR\x04when\x124\n" +
 	"\x06routes\x18\a \x03(\v2\x1c.entente.admin.v1.DraftRouteR\x06routes\x121\n" +
-	"\x05notes\x18\b \x03(\v2\x1b.entente.admin.v1.DraftNoteR\x05notes\"\xda\x02\n" +
+	"\x05notes\x18\b \x03(\v2\x1b.entente.admin.v1.DraftNoteR\x05notes\"\xec\x02\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10KIND_LOCAL_FIELD\x10\x01\x12\x11\n" +
@@ -2135,7 +2139,8 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\rKIND_ADD_SENT\x10\x0e\x12\x15\n" +
 	"\x11KIND_ADD_RECEIVED\x10\x0f\x12\x0e\n" +
 	"\n" +
-	"KIND_BRAKE\x10\x10\"\xab\x01\n" +
+	"KIND_BRAKE\x10\x10\x12\x10\n" +
+	"\fKIND_CASCADE\x10-\"\xab\x01\n" +
 	"\aTrigger\x12\x1e\n" +
 	"\n" +
 	"expression\x18\x01 \x01(\tR\n" +

@@ -147,10 +147,13 @@ type SystemState struct {
 	Past             *PastListing     `protobuf:"bytes,11,opt,name=past" json:"past,omitempty"`                                                      // unset if all records from before the cursor's start have been listed
 	Existing         *ExistingRecords `protobuf:"bytes,30,opt,name=existing" json:"existing,omitempty"`
 	// The earliest time after which a listing must have started for the rows that wait for it; 0 if none waits.
-	AwaitedMillis  int64 `protobuf:"varint,31,opt,name=awaited_millis,json=awaitedMillis" json:"awaited_millis,omitempty"`
-	CommandsMillis int64 `protobuf:"varint,50,opt,name=commands_millis,json=commandsMillis" json:"commands_millis,omitempty"` // since when notes are taken for commands; 0 if they are not
-	HasFormerRows  bool  `protobuf:"varint,51,opt,name=has_former_rows,json=hasFormerRows" json:"has_former_rows,omitempty"`  // a row was read that an earlier sync had linked
-	SeeksOriginals bool  `protobuf:"varint,52,opt,name=seeks_originals,json=seeksOriginals" json:"seeks_originals,omitempty"` // another system has copies whose links were lost, and no sweep has looked for their originals here
+	AwaitedMillis      int64 `protobuf:"varint,31,opt,name=awaited_millis,json=awaitedMillis" json:"awaited_millis,omitempty"`
+	CommandsMillis     int64 `protobuf:"varint,50,opt,name=commands_millis,json=commandsMillis" json:"commands_millis,omitempty"`               // since when notes are taken for commands; 0 if they are not
+	DoubtedMillis      int64 `protobuf:"varint,45,opt,name=doubted_millis,json=doubtedMillis" json:"doubted_millis,omitempty"`                  // since when the table's ids may name other rows than its links; 0 once all rows have been read again
+	DoubtCheckedMillis int64 `protobuf:"varint,46,opt,name=doubt_checked_millis,json=doubtCheckedMillis" json:"doubt_checked_millis,omitempty"` // when that was last checked
+	HasKeyChanges      bool  `protobuf:"varint,47,opt,name=has_key_changes,json=hasKeyChanges" json:"has_key_changes,omitempty"`                // a row of its record type has got another primary key
+	HasFormerRows      bool  `protobuf:"varint,51,opt,name=has_former_rows,json=hasFormerRows" json:"has_former_rows,omitempty"`                // a row was read that an earlier sync had linked
+	SeeksOriginals     bool  `protobuf:"varint,52,opt,name=seeks_originals,json=seeksOriginals" json:"seeks_originals,omitempty"`               // another system has copies whose links were lost, and no sweep has looked for their originals here
 	// These four are only for tables.
 	Restore        *RestoreCheck `protobuf:"bytes,60,opt,name=restore" json:"restore,omitempty"`                                      // unset unless the table has just gone back in time
 	Generation     uint64        `protobuf:"varint,13,opt,name=generation" json:"generation,omitempty"`                               // of the store, once the links are restored for it
@@ -321,6 +324,27 @@ func (x *SystemState) GetCommandsMillis() int64 {
 		return x.CommandsMillis
 	}
 	return 0
+}
+
+func (x *SystemState) GetDoubtedMillis() int64 {
+	if x != nil {
+		return x.DoubtedMillis
+	}
+	return 0
+}
+
+func (x *SystemState) GetDoubtCheckedMillis() int64 {
+	if x != nil {
+		return x.DoubtCheckedMillis
+	}
+	return 0
+}
+
+func (x *SystemState) GetHasKeyChanges() bool {
+	if x != nil {
+		return x.HasKeyChanges
+	}
+	return false
 }
 
 func (x *SystemState) GetHasFormerRows() bool {
@@ -1220,22 +1244,27 @@ func (x *Decision) GetReason() string {
 
 // Hold is a field, or a whole record if field is empty, whose syncing is stopped.
 type Hold struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Field         string                 `protobuf:"bytes,3,opt,name=field" json:"field,omitempty"`
-	Key           string                 `protobuf:"bytes,4,opt,name=key" json:"key,omitempty"`       // local key, if there is one yet
-	Number        string                 `protobuf:"bytes,5,opt,name=number" json:"number,omitempty"` // the number that users see, for an unlinked record
-	Code          string                 `protobuf:"bytes,6,opt,name=code" json:"code,omitempty"`
-	Message       string                 `protobuf:"bytes,7,opt,name=message" json:"message,omitempty"` // for operators; contains no field value
-	SinceMillis   int64                  `protobuf:"varint,8,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"`
-	Outgoing      bool                   `protobuf:"varint,9,opt,name=outgoing" json:"outgoing,omitempty"` // a local edit is held, rather than an incoming version
-	Quiet         bool                   `protobuf:"varint,10,opt,name=quiet" json:"quiet,omitempty"`      // the hold does not alert
-	Version       *OpID                  `protobuf:"bytes,11,opt,name=version" json:"version,omitempty"`   // the held incoming version, or the op that the hub refused
-	Value         string                 `protobuf:"bytes,12,opt,name=value" json:"value,omitempty"`       // the local value that has no mapping, or the name of a withdrawn file
-	Rival         string                 `protobuf:"bytes,13,opt,name=rival" json:"rival,omitempty"`       // the local key of the record that has the same natural key
-	Subject       string                 `protobuf:"bytes,14,opt,name=subject" json:"subject,omitempty"`   // the pact's field with withdrawn content
-	Refusal       *Refusal               `protobuf:"bytes,20,opt,name=refusal" json:"refusal,omitempty"`   // set if the agent retries the held write
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Field       string                 `protobuf:"bytes,3,opt,name=field" json:"field,omitempty"`
+	Key         string                 `protobuf:"bytes,4,opt,name=key" json:"key,omitempty"`       // local key, if there is one yet
+	Number      string                 `protobuf:"bytes,5,opt,name=number" json:"number,omitempty"` // the number that users see, for an unlinked record
+	Code        string                 `protobuf:"bytes,6,opt,name=code" json:"code,omitempty"`
+	Message     string                 `protobuf:"bytes,7,opt,name=message" json:"message,omitempty"` // for operators; contains no field value
+	SinceMillis int64                  `protobuf:"varint,8,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"`
+	Outgoing    bool                   `protobuf:"varint,9,opt,name=outgoing" json:"outgoing,omitempty"` // a local edit is held, rather than an incoming version
+	Quiet       bool                   `protobuf:"varint,10,opt,name=quiet" json:"quiet,omitempty"`      // the hold does not alert
+	Version     *OpID                  `protobuf:"bytes,11,opt,name=version" json:"version,omitempty"`   // the held incoming version, or the op that the hub refused
+	Value       string                 `protobuf:"bytes,12,opt,name=value" json:"value,omitempty"`       // the local value that has no mapping, or the name of a withdrawn file
+	Rival       string                 `protobuf:"bytes,13,opt,name=rival" json:"rival,omitempty"`       // the local key of the record that has the same natural key
+	Subject     string                 `protobuf:"bytes,14,opt,name=subject" json:"subject,omitempty"`   // the pact's field with withdrawn content
+	Refusal     *Refusal               `protobuf:"bytes,20,opt,name=refusal" json:"refusal,omitempty"`   // set if the agent retries the held write
+	// These three are the fields of connectors.Referrer.
+	Referrer         string `protobuf:"bytes,45,opt,name=referrer" json:"referrer,omitempty"`
+	ReferrerGrant    string `protobuf:"bytes,46,opt,name=referrer_grant,json=referrerGrant" json:"referrer_grant,omitempty"`
+	ReferrerCascades bool   `protobuf:"varint,47,opt,name=referrer_cascades,json=referrerCascades" json:"referrer_cascades,omitempty"`
+	Reused           bool   `protobuf:"varint,48,opt,name=reused" json:"reused,omitempty"` // the database has given the id of a lost row to the held row
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Hold) Reset() {
@@ -1357,6 +1386,34 @@ func (x *Hold) GetRefusal() *Refusal {
 		return x.Refusal
 	}
 	return nil
+}
+
+func (x *Hold) GetReferrer() string {
+	if x != nil {
+		return x.Referrer
+	}
+	return ""
+}
+
+func (x *Hold) GetReferrerGrant() string {
+	if x != nil {
+		return x.ReferrerGrant
+	}
+	return ""
+}
+
+func (x *Hold) GetReferrerCascades() bool {
+	if x != nil {
+		return x.ReferrerCascades
+	}
+	return false
+}
+
+func (x *Hold) GetReused() bool {
+	if x != nil {
+		return x.Reused
+	}
+	return false
 }
 
 // Refusal is the retry state of a write that a system refused; see package waits.
@@ -2648,7 +2705,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"superseded\x18\a \x01(\x04R\n" +
 	"superseded\x12#\n" +
-	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\x83\b\n" +
+	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\x84\t\n" +
 	"\vSystemState\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\fR\x06cursor\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12#\n" +
@@ -2670,7 +2727,10 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x04past\x18\v \x01(\v2\x1d.entente.agent.v1.PastListingR\x04past\x12=\n" +
 	"\bexisting\x18\x1e \x01(\v2!.entente.agent.v1.ExistingRecordsR\bexisting\x12%\n" +
 	"\x0eawaited_millis\x18\x1f \x01(\x03R\rawaitedMillis\x12'\n" +
-	"\x0fcommands_millis\x182 \x01(\x03R\x0ecommandsMillis\x12&\n" +
+	"\x0fcommands_millis\x182 \x01(\x03R\x0ecommandsMillis\x12%\n" +
+	"\x0edoubted_millis\x18- \x01(\x03R\rdoubtedMillis\x120\n" +
+	"\x14doubt_checked_millis\x18. \x01(\x03R\x12doubtCheckedMillis\x12&\n" +
+	"\x0fhas_key_changes\x18/ \x01(\bR\rhasKeyChanges\x12&\n" +
 	"\x0fhas_former_rows\x183 \x01(\bR\rhasFormerRows\x12'\n" +
 	"\x0fseeks_originals\x184 \x01(\bR\x0eseeksOriginals\x128\n" +
 	"\arestore\x18< \x01(\v2\x1e.entente.agent.v1.RestoreCheckR\arestore\x12\x1e\n" +
@@ -2754,7 +2814,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\fsince_millis\x18\x06 \x01(\x03R\vsinceMillis\x12\x16\n" +
 	"\x06choice\x18\a \x01(\tR\x06choice\x12\x0e\n" +
 	"\x02by\x18\b \x01(\tR\x02by\x12\x16\n" +
-	"\x06reason\x18\t \x01(\tR\x06reason\"\xf6\x02\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\"\xfe\x03\n" +
 	"\x04Hold\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12\x10\n" +
 	"\x03key\x18\x04 \x01(\tR\x03key\x12\x16\n" +
@@ -2769,7 +2829,11 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x05value\x18\f \x01(\tR\x05value\x12\x14\n" +
 	"\x05rival\x18\r \x01(\tR\x05rival\x12\x18\n" +
 	"\asubject\x18\x0e \x01(\tR\asubject\x123\n" +
-	"\arefusal\x18\x14 \x01(\v2\x19.entente.agent.v1.RefusalR\arefusal\"\xed\x01\n" +
+	"\arefusal\x18\x14 \x01(\v2\x19.entente.agent.v1.RefusalR\arefusal\x12\x1a\n" +
+	"\breferrer\x18- \x01(\tR\breferrer\x12%\n" +
+	"\x0ereferrer_grant\x18. \x01(\tR\rreferrerGrant\x12+\n" +
+	"\x11referrer_cascades\x18/ \x01(\bR\x10referrerCascades\x12\x16\n" +
+	"\x06reused\x180 \x01(\bR\x06reused\"\xed\x01\n" +
 	"\aRefusal\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\fR\x06parent\x12!\n" +
