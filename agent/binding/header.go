@@ -196,8 +196,15 @@ func (h *Header) Differs(other *Header, p *pact.Pact) string {
 		return "record type"
 	case h.Connector() != other.Connector():
 		return "connector"
-	case !maps.Equal(h.scope, other.scope), h.Connection() != other.Connection(), h.Object() != other.Object():
+	case !maps.Equal(h.selectingScope(), other.selectingScope()), h.Connection() != other.Connection(), h.Object() != other.Object():
 		return "scope"
 	}
 	return ""
+}
+
+// selectingScope returns the scope without the setting cascades, which is a rule for writes and selects no records.
+func (h *Header) selectingScope() map[string]string {
+	scope := maps.Clone(h.scope)
+	delete(scope, "cascades")
+	return scope
 }

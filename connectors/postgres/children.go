@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"slices"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -55,6 +56,12 @@ func (tx *transaction) SelectChildren(ctx context.Context, child int, parents []
 // child rows out.
 func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement, sel connectors.Selection) ([]*connectors.Record, error) {
 	l := tx.layout
+	// A delete takes this lock anyway. Taking it first keeps out a new foreign key, which the locks on rows do not.
+	if slices.ContainsFunc(statements, func(st *sqlkit.Statement) bool { return st.Write.Kind == connectors.WriteDelete }) {
+		if err := tx.Exec(ctx, "LOCK TABLE ONLY "+tx.table.quoted+" IN ROW EXCLUSIVE MODE").Close(); err != nil {
+			return nil, err
+		}
+	}
 	var keys []connectors.Key
 	var locks []*statement
 	for _, st := range tx.bind(statements) {

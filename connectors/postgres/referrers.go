@@ -39,15 +39,6 @@ WHERE contype = 'f' AND conparentid = 0 AND confrelid = ANY (ARRAY(TABLE family)
 var referentialActions = map[string]sqlkit.Action{"c": sqlkit.Cascade, "n": sqlkit.Clear, "d": sqlkit.Clear}
 
 func (tx *transaction) ForeignKeys(ctx context.Context, table sqlkit.TableName) ([]sqlkit.ForeignKey, error) {
-	for _, l := range append([]*layout{tx.layout}, tx.layout.children...) {
-		if l.Name != table {
-			continue
-		}
-		// The write takes this lock anyway. Taking it first keeps out a new foreign key, which the locks on rows do not.
-		if err := tx.Exec(ctx, "LOCK TABLE ONLY "+quoteIdent(table.Schema, table.Name)+" IN ROW EXCLUSIVE MODE").Close(); err != nil {
-			return nil, err
-		}
-	}
 	rows, err := tx.query(ctx, foreignKeysSQL, table.Schema, table.Name)
 	return lists.Map(rows, tx.table.conn.setup.foreignKey), err
 }

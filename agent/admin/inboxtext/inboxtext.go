@@ -260,7 +260,7 @@ func expand(name string, item *adminv1.InboxItem) (text string, isName bool) {
 		if item.ForeignKey == "*" {
 			return "any foreign key", false
 		}
-		return item.ForeignKey, true
+		return cmp.Or(item.ForeignKey, "a foreign key"), true
 	case "grant":
 		return item.Grant, true
 	case "missing":

@@ -76,8 +76,9 @@ func TestWordsFollowTheRules(t *testing.T) {
 			code, _, _ := strings.Cut(key, "/")
 			item := newItem(code, records)
 			check(key, fill(l.headline, item), fill(l.effect, item), fill(l.advice, item))
-			for action := admin.Retry; action <= admin.Repair; action++ {
-				if (action == admin.Approve || action == admin.Reject) && !strings.HasPrefix(code, model.BrakePrefix) {
+			for number := range adminv1.InboxAction_name {
+				action := adminv1.InboxAction(number)
+				if action == 0 || (action == admin.Approve || action == admin.Reject) && !strings.HasPrefix(code, model.BrakePrefix) {
 					continue
 				}
 				label := LabelOf(item, &adminv1.InboxRecord{Rival: "WEB-1"}, action)

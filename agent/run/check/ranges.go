@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
 
@@ -42,6 +43,9 @@ func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results [
 			if strings.HasPrefix(collision.Problem, tables.Inseparable) { // nobody could clear a warning
 				results[i].remark(problem.Info, "its ids "+collision.Problem)
 				continue
+			}
+			if slices.ContainsFunc(results[i].results, func(r *adminv1.Problem) bool { return r.Message == describeCollision(collision) }) {
+				continue // the check of its own table has found it
 			}
 			collision.Problem = strings.Replace(collision.Problem, "another side", "the other database", 1)
 			results[i].remark(problem.Warning, describeCollision(collision))

@@ -234,8 +234,6 @@ func TestSequenceOutsideItsRangeIsReported(t *testing.T) {
 		a.agent.Up()
 		const statement = "SELECT setval("
 		rig.Until(t, "the warning", func() bool { return strings.Contains(a.report("status", "--details"), statement) })
-		if out := a.report("doctor"); strings.Count(out, statement) != 1 {
-			t.Errorf("doctor should print the statement once:\n%s", out)
-		}
+		wantText(t, a.report("doctor"), statement)
 	})
 }

@@ -76,6 +76,8 @@ func (u Use) Privileges() []string {
 	list := []string{"SELECT"}
 	if u.Writes {
 		list = append(list, "INSERT", "UPDATE")
+	} else if u.Deletes { // PostgreSQL needs it to lock the row first
+		list = append(list, "UPDATE")
 	}
 	if u.Deletes || u.Writes && u.Parent != "" {
 		list = append(list, "DELETE")
