@@ -334,7 +334,8 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	}
 	l.positions.changed.CompareAndSwap(false, len(page.Items) > 0)
 	l.unmarked.CompareAndSwap(false, len(page.Items) > 0)
-	l.markSynced(ctx, p.notePage(&page), page.More)
+	// An empty table gets a mark too, or a failover could not show that it has lost its first rows.
+	l.markSynced(ctx, p.notePage(&page) || len(cursor) == 0, page.More)
 	if err := l.savePosition(ctx, page.More); err != nil {
 		return err
 	}

@@ -40,7 +40,6 @@ func TestItemsStayWithTheirOrdersWhenIDsAreReused(t *testing.T) {
 			tables := a.tables()
 			onOneAgent(a, b, "")
 			awaitEqual(t, "first load", tables, a, b)
-			a.exec(placeOrders("second", 1, 1))
 			standby.catchUp()
 			standby.fallBehind()
 			a.exec(placeOrders("Ann", 40, 1))
@@ -64,7 +63,7 @@ func TestItemsStayWithTheirOrdersWhenIDsAreReused(t *testing.T) {
 			for _, s := range []*site{a, b} {
 				s.awaitRows(0, misplaced)
 				s.awaitRows(80, "orders WHERE customer IN ('Ann', 'Bob')")
-				s.awaitRows(161, "items")
+				s.awaitRows(160, "items")
 			}
 			a.agent.CheckInSync()
 		})
