@@ -157,3 +157,27 @@ func TestDiffWords(t *testing.T) {
 		t.Errorf("got %v and %v", a, b)
 	}
 }
+
+func TestBothRowsAreKept(t *testing.T) {
+	f, c := serve(t)
+	item := f.add("a", adminv1.InboxItem_KIND_CHANGE, "key.collision", admin.Mine, admin.Theirs, admin.Both, admin.Retry)
+	item.Item.ReusedIds, item.Records[0].Rows = true, []*adminv1.InboxRow{
+		{System: item.Item.System, Columns: []*adminv1.InboxColumn{{Name: "customer", Text: "Bob"}, {Name: "note", Text: webtest.Hostile}}},
+		{System: item.Item.Other, Columns: []*adminv1.InboxColumn{{Name: "customer", Text: "Ann"}, {Name: "note"}}},
+	}
+	c.Get("/inbox/a").Want("failover", "In Jira: customer “Bob”", "In ServiceNow: customer “Ann”, note (empty)", `value="both" class="primary"`, "Keep both")
+	c.Post("/inbox/a", "do", "both").Want("incomplete")
+	if c.Post("/inbox/a", "do", "both", "revision", "seen").Follow().Want("Both sides get both rows."); f.resolved.Action != admin.Both {
+		t.Errorf("request = %v", f.resolved)
+	}
+}
+
+func TestCascadeIsAllowed(t *testing.T) {
+	f, c := serve(t)
+	item := f.add("a", adminv1.InboxItem_KIND_CHANGE, "record.referenced", admin.Retry, admin.Skip, admin.Always)
+	item.Item.ForeignKey, item.Item.Grant = "invoices.customer", "GRANT SELECT ON invoices TO entente"
+	c.Get("/inbox/a").Want("in use by invoices.customer", "GRANT SELECT ON invoices TO entente;", "Always allow")
+	if c.Post("/inbox/a", "do", "always", "revision", "seen").Follow().Want("Saved."); f.resolved.Action != admin.Always {
+		t.Errorf("request = %v", f.resolved)
+	}
+}
