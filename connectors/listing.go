@@ -145,6 +145,8 @@ type Summary struct {
 type Tombstone struct {
 	At time.Time // on the system's clock; zero if unknown
 	By Actor
+	// Successor is the row under its new key, if it was not deleted but an update has changed its key. It is listed too.
+	Successor *Record
 }
 
 // ReadResult is the outcome of reading one key.

@@ -47,6 +47,9 @@ type Write struct {
 	// ImpliedKey is set in a create if the agent needs Correlation only briefly, provided that the row gets this key. See
 	// Capabilities.Log.
 	ImpliedKey Key
+	// Replaces is set in the create of a row that had this key before it was changed. A database then changes the key of that row,
+	// which IfRevision applies to, or else copies its other columns. Other connectors ignore both.
+	Replaces Key
 	// IfRevision makes the write fail with ClassConflict if the record has another
 	// revision. It is ignored unless Capabilities.Conditional is set.
 	IfRevision string
@@ -95,7 +98,10 @@ type WriteResult struct {
 	// Record saves the caller a Read. It is nil unless it is as complete as the
 	// result of a Read and includes the effect of this write.
 	Record *Record
-	Err    error
+	// Deleted is set after the delete of a database's row. It has the last values of all columns that an insert can set, whether
+	// or not they are selected, and the items of the child tables. A create with these Fields brings the row back.
+	Deleted map[string]value.Value
+	Err     error
 }
 
 // Receipt identifies what a successful write created or changed.

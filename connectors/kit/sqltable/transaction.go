@@ -56,7 +56,7 @@ func (s Session) between(ctx context.Context, before, after string, f func() err
 
 // Lock does not wait for the rows of a batch, because a deadlock would abort the smaller transaction, which
 // is usually the user's.
-func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement) ([]*connectors.Record, error) {
+func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement, sel connectors.Selection) ([]*connectors.Record, error) {
 	if tx.lock = tx.table.db.syntax.Lock; len(statements) > 1 {
 		tx.lock = tx.table.db.syntax.LockNoWait
 	}
@@ -65,7 +65,7 @@ func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement)
 		keys[i] = st.Write.Key
 	}
 	condition, args := tx.layout.Match(tx.layout.Key, keys...)
-	return tx.selectRows(ctx, tx.layout, sqlkit.NoFields(), condition+tx.lock, args)
+	return tx.selectRows(ctx, tx.layout, sel, condition+tx.lock, args)
 }
 
 func (tx *transaction) Send(ctx context.Context, statements []*sqlkit.Statement, _ sqlkit.SendOptions) (sqlkit.Records, error) {
@@ -103,7 +103,7 @@ func (e executor) Classify(err error) *Failure { return e.db.failure(err) }
 // MySQL only to a user who may read the target.
 func (e executor) Explain(ctx context.Context, l *Layout, st *sqlkit.Statement, err error) *Failure {
 	f, l := e.db.failure(err), l.of(st)
-	if !f.Err.ForeignKey || l.Constraints[f.Constraint] != nil {
+	if !f.Err.ForeignKey || f.Err.Referrer.Name != "" || l.Constraints[f.Constraint] != nil {
 		return f
 	}
 	for _, a := range st.Values {
