@@ -322,6 +322,10 @@ func (a *Agent) dispatch(eff effect.Effect) {
 		a.hubs.Of(e.Pact).Uplink.Publish(e)
 	case effect.Wake:
 		a.wakeTimer.Schedule(e.AtMillis)
+	case effect.Poll:
+		if s := a.systems.Running[e.System]; s != nil {
+			s.Poller.PollNow()
+		}
 	case effect.Notice:
 		a.metrics.Count(e)
 		metrics.LogNotice(a.config.Log, a.systems.HandleNotice(e, a.activity))

@@ -52,6 +52,8 @@ type Record struct {
 	// that a field that was removed and added again can be recognized. It is nil if the system does
 	// not report the order. Callers must not modify it.
 	FieldSerials map[string]int
+	// Columns has the types with which a row was read. It is nil unless the object is a table of a database.
+	Columns *Columns `json:"-"`
 	// People describes the people that person fields refer to, by Person.Ref. It
 	// may be incomplete.
 	People map[string]Person

@@ -13,6 +13,8 @@ type Schema struct {
 	// Public means that everybody can read the records without signing in, as in a public repository. Customers means
 	// that this project has customers who read them, although others of the connector have none.
 	Public, Customers bool
+	// Columns is as in [Record].
+	Columns *Columns `json:"-"`
 }
 
 // FieldSchema describes one field.

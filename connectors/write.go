@@ -50,6 +50,8 @@ type Write struct {
 	// IfRevision makes the write fail with ClassConflict if the record has another
 	// revision. It is ignored unless Capabilities.Conditional is set.
 	IfRevision string
+	// IfColumns, unless it is empty, makes the write fail with ClassConflict if the table has another Columns.Digest.
+	IfColumns string
 	// Fields holds the values that replace the current ones.
 	Fields map[string]value.Value
 	// Deltas changes fields in Capabilities.Deltas relative to their current

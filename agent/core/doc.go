@@ -4,8 +4,8 @@
 // replay a whole run from one seed. Start with agent/DESIGN.md, which follows two examples. docs/glossary.md
 // defines the terms, and docs/develop/sync-rules.md specifies the rules.
 //
-// Within agent, it may import store/..., effect, entries, erasure, event, feed, intents, lifecycle, links, model, operator,
-// pipeline, plan, refs, reports, scan, stages, transfers, txn and waits.
+// Within agent, it may import store/..., effect, entries, erasure, event, feed, intents, lifecycle, links, migration, model,
+// operator, pipeline, plan, refs, reports, scan, stages, transfers, txn and waits.
 //
 // Each term is defined once: in docs/glossary.md if several packages use it, and otherwise in the comment of its package or type.
 //
@@ -83,6 +83,7 @@
 //	reports    attestations, record numbers and unapplied values, for other sites
 //	scan       scans (jobs and checks), dry runs and pauses
 //	feed       handshake, feed, acknowledgments, lease and reseed
+//	migration  tables whose columns or rows a migration has changed
 //	operator   the operator's commands
 //
 // Package core itself dispatches events, schedules work, and handles the results of reads, writes

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/migration"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/scan"
@@ -77,6 +78,9 @@ func canSkipQueue(t *txn.Txn, system string) (bool, error) {
 	if ready, err := isReady(t, system); err != nil || !ready {
 		return false, err
 	}
+	if known, err := migration.KnowsColumns(t, system); err != nil || !known {
+		return false, err
+	}
 	// A table may still have to get its links restored, or to wait for its turn in the first load.
 	return links.MayRead(t, system)
 }
@@ -87,15 +91,7 @@ func isCaughtUp(t *txn.Txn, system string) (bool, error) {
 	if ok, err := canSkipQueue(t, system); err != nil || !ok {
 		return false, err
 	}
-	if st, err := waits.LoadSystemState(t.Tx, system); err != nil || st.Items == 0 {
-		return err == nil, err
-	}
-	for _, lane := range []waits.Lane{waits.Live, waits.Backlog} {
-		if _, due, ok, err := waits.NextItem(t, lane, system); err != nil || ok && !waits.IsNotYetDue(t, due) {
-			return false, err
-		}
-	}
-	return true, nil
+	return waits.HasNothingDue(t, system)
 }
 
 // startOffer starts the write for o. It queues the record instead if the system has no capacity left, the step has used up its

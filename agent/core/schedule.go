@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/migration"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -114,6 +115,9 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if ready, err := isReady(t, system); err != nil || !ready {
 		return err
 	}
+	if err := migration.NoteColumns(t, system); err != nil {
+		return err
+	}
 	if ready, err := links.AdvanceRecovery(t, system); err != nil || !ready {
 		return err
 	}
@@ -146,6 +150,9 @@ func scheduleWork(t *txn.Txn, system string) error {
 		return err
 	}
 	if err := waits.AdvanceRefusals(t, system); err != nil {
+		return err
+	}
+	if err := migration.Advance(t, system); err != nil {
 		return err
 	}
 	if idle, err := startDueItems(t, system); err != nil || !idle {

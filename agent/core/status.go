@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/migration"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/scan"
@@ -36,6 +37,8 @@ type SystemStatus struct {
 	Files   int // attachments queued for reading or fetching
 	// CheckingRestore is set while the rows of a restored table are compared with their shadows.
 	CheckingRestore bool
+	// CheckingMigration is the result of migration.IsChecking.
+	CheckingMigration bool
 }
 
 // SourceCursor returns the cursor at which a system's next listing starts.
@@ -95,6 +98,7 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 		st.Reads++
 	}
 	st.CheckingRestore = records.Restore != nil
+	st.CheckingMigration = migration.IsChecking(records.Schema)
 	open, err := intents.List(tx, system)
 	st.Intents = len(open)
 	for _, in := range open {

@@ -121,7 +121,11 @@ func CompareSample(tx store.Tx, config *model.Config, nowMillis int64, system st
 // count: edits that are held, and the edits of a row that is being written or awaits a read.
 func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec *connectors.Record) error {
 	b := t.BindingOf(system)
-	edited := editedFields(b, sh, rec)
+	st, err := waits.LoadSystemState(t.Tx, system)
+	if err != nil {
+		return err
+	}
+	edited := slices.DeleteFunc(editedFields(b, sh, rec), func(f crdt.Field) bool { return model.IsRetyped(st.Schema, b, rec, f) })
 	if s.Found++; sh.KeySpace != "" && sh.KeySpace != rec.KeySpace {
 		c := s.Moved[rec.KeySpace]
 		if len(edited) > 0 {

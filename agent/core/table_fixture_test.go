@@ -81,6 +81,7 @@ type sqlTable struct {
 	rows     map[connectors.Key]connectors.Record
 	changes  []connectors.Key
 	revision int
+	columns  *connectors.Columns // nil unless a test is about their types
 }
 
 // newDatabases returns two sites that bind the given types. Each of settings is added to the bindings of one site.
@@ -159,7 +160,7 @@ func (c *sqlTable) store(r connectors.Record, cells map[string]value.Value) conn
 	}
 	maps.Copy(row, cells)
 	c.revision++
-	r.Fields, r.Revision = row, strconv.Itoa(c.revision)
+	r.Fields, r.Revision, r.Columns = row, strconv.Itoa(c.revision), c.columns
 	c.rows[r.Key], c.changes = r, append(c.changes, r.Key)
 	return connectors.Receipt{Key: r.Key, Revision: r.Revision}
 }
@@ -205,7 +206,7 @@ func (c *sqlTable) WriteOne(_ context.Context, w connectors.Write) (none connect
 		return none, &connectors.Error{Class: connectors.ClassInvalid, Taken: true, KeyTaken: true, Message: "duplicate key"}
 	case w.Kind != connectors.WriteCreate && !exists:
 		return none, &connectors.Error{Class: connectors.ClassNotFound}
-	case w.IfRevision != "" && w.IfRevision != r.Revision:
+	case w.IfRevision != "" && w.IfRevision != r.Revision, w.IfColumns != "" && w.IfColumns != c.columns.GetDigest():
 		return none, &connectors.Error{Class: connectors.ClassConflict}
 	case c.isEmailTaken(&w):
 		return none, &connectors.Error{Class: connectors.ClassInvalid, Taken: true, Field: "email", Message: "duplicate value"}

@@ -152,8 +152,9 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 	c := set.config
 	b, schema := s.WithSchema(b)
 	caps := s.Capabilities()
+	var columns *connectors.Columns
 	if schema != nil {
-		caps.Audience = connectors.AudienceOf(caps, *schema)
+		caps.Audience, columns = connectors.AudienceOf(caps, *schema), schema.Columns
 	}
 	bound := set.neighborsOf(s, all.withinCompany)
 	b = binding.WithoutSharingLabels(b, bound)
@@ -202,7 +203,7 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 		Role: b.Role(), Addressees: addresseesOf(b, neighbors, c.Site, c.Pact(b.Pact()), set.Configured), KeepsDeletes: !b.SendsDeletes(),
 		AmongTables: all.isAmongTables(b, s.Pact), WithinCompany: all.withinCompany[b.Pact()],
 		RestoresEdits: binding.RestoresEdits(&b.Header), RestoresDeletes: binding.RestoresDeletes(&b.Header) && caps.Table,
-		HasReplica: all.hasReplica(b),
+		HasReplica: all.hasReplica(b), Columns: columns, Retyped: retypedFields(s.Pact, b, columns),
 	}
 }
 

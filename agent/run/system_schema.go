@@ -55,7 +55,7 @@ func (set *Systems) loadSchema(ctx context.Context, s *System) error {
 	if err != nil {
 		return err
 	}
-	s.columns.Store(new(columnsOf(s)))
+	s.columns.Store(new(schema.Columns.GetDigest()))
 	if old := s.Schema.Load(); old != nil {
 		binding.KeepFormerNames(&schema, *old)
 	}

@@ -215,17 +215,25 @@ func (v *inboxView) holdEntry(t *holdTally, sample []model.Hold) (*inboxEntry, e
 		Id: t.id, Kind: adminv1.InboxItem_KIND_CHANGE, Severity: adminv1.InboxItem_SEVERITY_ACT, Code: first.Code, Outgoing: first.Outgoing,
 		Records: uint32(t.records), Changes: uint32(t.changes), Since: Time(first.SinceMillis), Actions: itemActions(first),
 	}}
+	var err error
+	if first.IsOfMigration() {
+		if e.Actions, err = v.migrationActions(first); err != nil {
+			return nil, err
+		}
+	}
 	if t.open == 0 {
 		e.Severity, e.Actions = adminv1.InboxItem_SEVERITY_NONE, slices.DeleteFunc(e.Actions, func(a adminv1.InboxAction) bool { return a == admin.Acknowledge && !first.Quiet })
 	}
 	v.addSystem(e, first.System)
-	var err error
 	if e.Example, err = v.describeChange(first); err != nil {
 		return nil, err
 	}
 	e.Message = e.Example.Message
 	if _, braked := first.Brake(); braked {
 		e.Actions = []adminv1.InboxAction{admin.Retry}
+		return e, nil
+	}
+	if first.Code == model.CodeMigrationReview { // its rows differ in any field
 		return e, nil
 	}
 	if e.Field = e.Example.Field; first.HasVendorReason() {
@@ -294,6 +302,9 @@ func (v *inboxView) addBrakes(all []*inboxEntry) []*inboxEntry {
 
 // itemActions returns the actions that apply to all holds with the cause of h at once.
 func itemActions(h *model.Hold) (actions []adminv1.InboxAction) {
+	if h.IsOfMigration() {
+		return migratedRowActions(h)
+	}
 	switch h.Code {
 	case model.CodeKeyCollision:
 		actions = append(actions, admin.Mine, admin.Theirs)

@@ -80,6 +80,8 @@ func (r *resolution) run(ctx context.Context) error {
 	switch {
 	case kind == adminv1.InboxItem_KIND_CONFLICT && (action == admin.Keep || action == admin.Restore):
 		return r.decideConflicts(ctx)
+	case r.answersMigration():
+		return r.answerMigration(ctx)
 	case hasHolds && (action == admin.Link || action == admin.Merge || action == admin.Replace):
 		return r.link(ctx)
 	case hasHolds && auditedAs[action] != "" && (isOffered || len(r.req.Records) > 0):

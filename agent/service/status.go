@@ -202,11 +202,11 @@ func (s *StatusService) systemStatus(tx store.Tx, system *System) (*adminv1.Syst
 	if err != nil {
 		return nil, err
 	}
-	if counts.CheckingRestore { // the check also waits for a listing and for the search for absent rows
+	if counts.CheckingRestore || counts.CheckingMigration { // the check also waits for a listing and for the search for absent rows
 		counts.Reads++
 	}
 	status := &adminv1.SystemStatus{
-		Table: system.Capabilities().Table, CheckingRestore: counts.CheckingRestore,
+		Table: system.Capabilities().Table, CheckingRestore: counts.CheckingRestore, CheckingMigration: counts.CheckingMigration,
 		System: system.Name, Connection: system.Connection, Pact: string(system.Pact.Name), LastPoll: Time(1000 * system.Poller.ListedUnix()),
 		Sent: system.Sent.Load(), Written: system.Written.Load(), Linked: uint32(counts.Linked), Detached: uint32(counts.Detached),
 		PendingReads: uint32(counts.Reads - counts.Missing), PendingWrites: uint32(counts.Intents), InDoubt: uint32(counts.InDoubt),

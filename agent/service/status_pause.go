@@ -27,9 +27,18 @@ func (s *StatusService) PauseSystems(ctx context.Context, req *adminv1.PauseSyst
 	if req.Until != nil && !req.Until.AsTime().After(s.Now()) {
 		return nil, adminrpc.Invalidf("the end of the pause is in the past")
 	}
+	if req.Migration && req.Until != nil {
+		return nil, adminrpc.Invalidf("a pause for a migration cannot end by itself")
+	}
+	if systems := s.SystemsNamed(req.Name); req.Migration && len(systems) > 0 {
+		if err := s.drain(ctx, lists.Without(systems, func(system *System) bool { return system.AwaitStart })); err != nil {
+			return nil, err
+		}
+	}
 	all, err := s.sendToSystems(ctx, req.Name, "system paused", req.Reason, func(now int64, system string) event.Event {
 		return event.PauseCommand{
 			NowMillis: now, System: system, UntilMillis: Millis(req.Until), By: Operator(ctx), Reason: req.Reason, Notice: req.Notice,
+			Migration: req.Migration,
 		}
 	})
 	return &adminv1.PauseSystemsResponse{Pauses: all}, err
@@ -96,7 +105,7 @@ func (s *StatusService) pauseOf(tx store.Tx, system *System) (*adminv1.Pause, er
 	}
 	return &adminv1.Pause{
 		Site: string(s.Site), System: system.Name, Pact: string(system.Pact.Name),
-		Since: Time(p.SinceMillis), Until: Time(p.UntilMillis), By: p.By, Reason: p.Reason, Notice: p.Notice,
+		Since: Time(p.SinceMillis), Until: Time(p.UntilMillis), By: p.By, Reason: p.Reason, Notice: p.Notice, Migration: p.Migration,
 	}, nil
 }
 

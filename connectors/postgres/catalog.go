@@ -188,7 +188,7 @@ func newColumn(ctx context.Context, s session, r row, connectionZone *sqlkit.Zon
 	c := &sqlkit.Column{
 		Name: r.Text(0), Quoted: quoteIdent(r.Text(0)),
 		Type:    r.Text(1), // without a length, so that a cast never truncates
-		NotNull: r.Bool(5), HasDefault: r.Bool(6), ReadOnly: r.Bool(7), Identity: r.Bool(11),
+		NotNull: r.Bool(5), HasDefault: r.Bool(6), ReadOnly: r.Bool(7), Identity: r.Bool(11), Serial: r.Int(9),
 	}
 	t := sqlkit.ColumnType{Dialect: sqlkit.Postgres, Name: r.Text(12), Labels: parseTextArray(r[8]), Collation: r.Text(13)}
 	if len(t.Labels) > 0 {

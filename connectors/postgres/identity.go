@@ -120,12 +120,12 @@ func (t *table) storeIdentity(l *layout) error {
 // a key space of its own.
 func (t *table) keySpace(l *layout, file string) (string, error) {
 	switch {
+	case !l.partitioned() && l.identity.File != file:
+		return "", errStaleLayout
 	case t.scope.StableKeys:
 		return "", nil
 	case l.partitioned():
 		return file, nil
-	case l.identity.File != file:
-		return "", errStaleLayout
 	}
 	return l.identity.KeySpace, nil
 }

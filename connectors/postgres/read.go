@@ -134,6 +134,7 @@ func (b *recordBuilder) setVersion(xmin, file, committed []byte) error {
 	b.xmin, b.file = string(xmin), string(file)
 	space, err := b.table.keySpace(b.layout, b.file)
 	b.shared = connectors.Record{KeySpace: space, Revision: b.layout.revisionPrefix(b.xmin) + space, Updated: parseTimestamp(committed), FieldSerials: b.layout.numbers}
+	b.shared.Columns = b.layout.Types()
 	return err
 }
 

@@ -32,6 +32,7 @@ func (dialect) Syntax() sqltable.Syntax {
 		Mark:          markSQL, Unmark: unmarkSQL,
 		// Turning the pragma off discards the deferred violations.
 		Unchecked: sqltable.Unchecked{Before: "PRAGMA defer_foreign_keys = ON", Insert: "INSERT", After: "PRAGMA defer_foreign_keys = OFF"},
+		Statement: statementSQL,
 		Typeless:  true,
 		PageBytes: 4 << 20, // all other calls wait for the only connection
 	}
@@ -43,7 +44,8 @@ func (dialect) KeySpace(context.Context, sqltable.Session, *sqltable.Definition)
 }
 
 const (
-	tableSQL = `SELECT name, sql FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE`
+	tableSQL     = `SELECT name, sql FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE`
+	statementSQL = `SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?`
 	// Generated columns have the values 2 and 3 in hidden.
 	columnsSQL = `SELECT name, upper(type), "notnull" OR pk, dflt_value IS NOT NULL, hidden > 1, pk FROM pragma_table_xinfo(?) ORDER BY cid`
 	// indexesSQL yields the columns of each unique index as a JSON array.
@@ -66,7 +68,8 @@ func (dl dialect) Describe(ctx context.Context, s sqltable.Session, table string
 		return nil, nil //nolint:nilnil // as the interface requires
 	}
 	d := &sqltable.Definition{Layout: sqlkit.NewLayout(results[0][0].Text(0)), Details: map[string]*sqltable.Detail{}, Returning: true}
-	dl.addColumns(d, results[1], strings.ToUpper(results[0][0].Text(1)))
+	d.Statement = results[0][0].Text(1)
+	dl.addColumns(d, results[1], strings.ToUpper(d.Statement))
 	for _, r := range results[2] {
 		var index sqlkit.Index
 		if err := json.Unmarshal(r[0], &index.Columns); err != nil {

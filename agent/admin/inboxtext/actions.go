@@ -84,6 +84,21 @@ var answers = map[model.BrakeKind][2]Label{
 	},
 }
 
+// migrationLabels has the wording of the answers to the items of migrations.
+var migrationLabels = map[string]map[adminv1.InboxAction]Label{
+	model.CodeMigrationWaiting: {
+		admin.Mine:   {"Send these values", "They overwrite those of {other}. A migration that runs there later rewrites them once more.", "The values are being sent."},
+		admin.Theirs: {"Put the old values back", "They overwrite the new values in {system}. The column keeps its new type.", "The old values are being written to {system}."},
+	},
+	model.CodeMigrationReview: {
+		admin.Mine: {"Sync the differences", "Each side gets the edits, new rows and deletions of the other. Where both have changed a value, you are asked.", "The differences are being synced."},
+	},
+	model.CodeMigrationDiffers: {
+		admin.Mine:   {"Use the values of {system}", "They are sent to {other} as they are.", "Both sides get the values of {system}."},
+		admin.Theirs: {"Use the values of {other}", "They are written to {system} as they are.", "Both sides get the values of {other}."},
+	},
+}
+
 // LabelOf returns the wording of an action on an item, or only on record if that is not nil.
 func LabelOf(item *adminv1.InboxItem, record *adminv1.InboxRecord, action adminv1.InboxAction) Label {
 	l := labelTemplate(item, action)
@@ -116,6 +131,8 @@ func labelTemplate(item *adminv1.InboxItem, action adminv1.InboxAction) Label {
 		return Label{"Restore {it/them} in {system}", "A table that only sends does not get its rows back. They then stay in {other}, and no longer sync.", "Rejected {changes}."}
 	case action == admin.Reject:
 		return Label{answer[1].Text, answer[1].Warning, "Rejected {changes}."}
+	case migrationLabels[item.Code][action] != Label{}:
+		return migrationLabels[item.Code][action]
 	case action == admin.Retry && item.Kind == adminv1.InboxItem_KIND_CREDENTIALS:
 		return Label{Text: "Try again", Done: "Entente is trying to sign in again."}
 	case action == admin.Retry && item.Code == model.CodeLinkUnreadable && item.Outgoing:
@@ -234,6 +251,8 @@ func Pause(p *adminv1.Pause) string {
 	switch {
 	case p.GetNotice() == admin.NoticeScheduled:
 		return "It syncs on a schedule."
+	case p.GetMigration():
+		return "Paused for a migration. Follow the databases when it has run on all of them."
 	case p.GetReason() == admin.ReasonRestored:
 		return "Restored from a backup."
 	case p.GetBy() != "" && why != "":

@@ -96,6 +96,11 @@ type Wake struct {
 	AtMillis int64
 }
 
+// Poll asks the driver to poll a system now. It needs no answer.
+type Poll struct {
+	System string
+}
+
 // ReadAttachment requests that a local attachment be read and hashed. The driver answers with
 // event.AttachmentRead.
 type ReadAttachment struct {
@@ -152,6 +157,7 @@ func (Read) effect()               {}
 func (Write) effect()              {}
 func (Find) effect()               {}
 func (Wake) effect()               {}
+func (Poll) effect()               {}
 func (ReadAttachment) effect()     {}
 func (FetchAttachment) effect()    {}
 func (List) effect()               {}

@@ -214,6 +214,7 @@ type PauseCommand struct {
 	By, Reason  string
 	Notice      string
 	KeepOthers  bool // do nothing if another operator has paused the system
+	Migration   bool // when the pause ends, the table is compared with the other databases
 }
 
 // Now implements Event.

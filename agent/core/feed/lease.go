@@ -1,14 +1,17 @@
 package feed
 
 import (
+	"cmp"
 	"maps"
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/localfeed"
@@ -126,7 +129,8 @@ func dropRefusedLease(t *txn.Txn, e outbox.Entry, reason string) error {
 
 // An agent tells its partners about paused systems in the value of its lease register. The value is null, or a map with an
 // element for each system that has something to announce. The element has the pause's since, until and notice, and the parts of
-// the system's Notifier, which says that the system may notify its users of a backfill. The value has no effect on syncing.
+// the system's Notifier, which says that the system may notify its users of a backfill. It also has the reports of
+// a table's migrations, which are the only part that affects syncing.
 
 // AnnouncedPause is a pause that an agent has published. By and Reason are not published.
 type AnnouncedPause struct {
@@ -171,6 +175,13 @@ func buildLeaseValue(t *txn.Txn, name crdt.Pact) (value.Value, error) {
 		notifier, parts := intents.LocalNotifier(t.Config, system), map[string]value.Value{}
 		if p.Notice != "" {
 			parts = map[string]value.Value{"since": value.Int(p.SinceMillis), "until": value.Int(p.UntilMillis), "notice": value.Text(p.Notice)}
+		}
+		st, err := waits.LoadSystemState(t.Tx, system)
+		if err != nil {
+			return value.Null(), err
+		}
+		if reports := model.MigrationReports(st.Schema, cmp.Or(t.Config.Systems[system].Record, t.Config.Pacts[name].Record), t.BindingOf(system)); !reports.IsNull() {
+			parts[model.MigrationsPart] = reports
 		}
 		if maps.Copy(parts, notifier.LeaseParts()); len(parts) > 0 {
 			bySystem[system] = value.Map(parts)

@@ -111,6 +111,9 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 	if awaitReference(p, life.Op.ID()) {
 		return
 	}
+	if plan.HoldCreateForMigration(p.Planner, life.Op.ID()) {
+		return
+	}
 	in := planCreate(p)
 	if in == nil {
 		return
@@ -153,6 +156,7 @@ func cancelCreate(p *CreateInput) {
 // closeWaitingHolds closes the holds of a create that is no longer needed.
 func closeWaitingHolds(p *CreateInput) {
 	p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope, model.CodeLinkUncertain, model.CodeCreateRefused, model.CodeFailed, model.CodeAcceptFailed, model.CodeDeletedHere)
+	plan.CloseMigrationHolds(p.Planner, p.ID)
 	p.SetSearch(p.ID, nil)
 	closeReferenceHolds(p.Planner)
 }
@@ -216,6 +220,7 @@ func startCreate(p *CreateInput, in *plan.Intent) {
 		w.Correlation = p.Correlation(p.Pact, in.Record)
 	}
 	w.ImpliedKey = p.Shared.ImpliedKey
+	w.IfColumns = p.State.GetSchema().GetDigest() // an update is conditional on its revision, which changes with the columns
 	p.StartWrite(in, w)
 }
 

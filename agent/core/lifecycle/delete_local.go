@@ -71,6 +71,7 @@ func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 func detach(p *plan.FieldPlanner, codes ...string) {
 	noteDeleted(p)
 	closeReferenceHolds(p.Planner)
+	plan.CloseMigrationHolds(p.Planner, p.Shadow.ID)
 	p.CloseHoldWithCode(p.Shadow.ID, codes...)
 }
 

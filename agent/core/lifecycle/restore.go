@@ -68,7 +68,7 @@ func DetectRestore(p *RestoreInput) RestoreResult {
 		return RestoreNone
 	}
 	// The record's entries and fields equal its shadow, so nothing was lost, and neither a hold nor an approval is needed.
-	if !entries.CollectionsDiffer(p.Entries) && !p.Rec.Deleted && !plan.DiffersFromShadow(p.Context) {
+	if !entries.CollectionsDiffer(p.Entries) && !p.Rec.Deleted && !plan.DiffersFromShadow(p.Context, nil) {
 		if held {
 			p.CloseHold(p.ID, "")
 		} else if isRestoreApproved(p.Planner) {
@@ -177,12 +177,12 @@ func HoldReusedKey(p *plan.Planner) bool {
 	}
 	// KeysKept is true if most records are unchanged under their keys, as after a table was merely rebuilt.
 	mayBeReused := changed && !p.Rec.KeysKept
-	if mayBeReused && p.Pact.PrimaryKey && p.Shadow.State() == shadow.Synced && plan.DiffersFromShadow(p.Context) {
+	if mayBeReused && p.Pact.PrimaryKey && p.Shadow.State() == shadow.Synced && plan.DiffersFromShadow(p.Context, p.State.GetSchema()) {
 		// The new row is then held like any row whose primary key is taken. The old row is created again once its key is free.
 		releaseRow(p, "the table was truncated, and another row has the primary key")
 		return true
 	}
-	if mayBeReused && !sameNaturalKey(p) && plan.DiffersFromShadow(p.Context) {
+	if mayBeReused && !sameNaturalKey(p) && plan.DiffersFromShadow(p.Context, p.State.GetSchema()) {
 		p.OpenHold(p.OutgoingHold(model.CodeKeyReused, "this key may have been reused, as after a table was truncated, and it has other values now; "+
 			"retry if it is the same record, or else unlink it"))
 		return true

@@ -131,6 +131,9 @@ type System struct {
 	// SchemaPending is true while Binding does not know the system's text formats. No record of the system is read or created
 	// until the formats are known.
 	SchemaPending bool
+	// Columns is set for a table of a database. Retyped lists the fields whose columns lack the type that the pact describes.
+	Columns *connectors.Columns
+	Retyped []crdt.Field
 	// Concurrency limits the concurrent reads, writes and lookups. The default is 8.
 	Concurrency int
 	// AmbiguousWait is how long a create or a new entry with an ambiguous result has to take effect

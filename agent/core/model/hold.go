@@ -46,7 +46,7 @@ type Hold struct {
 	// file. With CodePersonUnknown, Value is the user whom the failed write has removed.
 	Value string
 	// Subject is set only with CodeEntryNotRemoved and CodeEntryKeptElsewhere. It is the pact's field, such as "comments", whose
-	// content was withdrawn. Field is then empty or names a report.
+	// content was withdrawn. Field is then empty or names a report. For the holds of migrations, see [MigrationCodes].
 	Subject crdt.Field
 	// Rival is the other local record with the same natural key, for CodeDuplicateKey.
 	Rival connectors.Key
@@ -66,7 +66,7 @@ func (h *Hold) KeepsDeletedRecord() bool {
 // IsSkippable reports whether an operator may discard the held change.
 func (h *Hold) IsSkippable() bool {
 	_, braked := h.Brake()
-	isFieldChange := h.Field != "" && h.Subject == ""
+	isFieldChange := h.Field != "" && h.Subject == "" && !h.IsOfMigration()
 	return isFieldChange || braked || h.IsRefusedEntry() || h.isAboutDeletion()
 }
 
@@ -113,6 +113,9 @@ func CodeFor(c Choice) string {
 	}
 	return ""
 }
+
+// IsOfMigration reports whether a migration has opened h.
+func (h *Hold) IsOfMigration() bool { return slices.Contains(MigrationCodes(), h.Code) }
 
 // IsConflict reports whether a hold is about a conflict.
 func (h *Hold) IsConflict() bool { return h.Code == CodeConflictAsk || h.Code == CodeConflictMerge }
@@ -185,7 +188,9 @@ func (h *Hold) Cause() string {
 	if h.HasVendorReason() { // for other holds, the code says it all
 		reason = strings.Join(strings.Fields(particulars.ReplaceAllString(h.Message, " ")), " ")
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t %q", h.System, h.Code, h.CauseField(), h.Outgoing, reason))
+	// A migration stops both directions, and one answer ends that.
+	outgoing := h.Outgoing || h.IsOfMigration() && h.Code != CodeMigrationDiffers
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t %q", h.System, h.Code, h.CauseField(), outgoing, reason))
 	return hex.EncodeToString(sum[:4])
 }
 
@@ -199,9 +204,9 @@ func (h *Hold) HasVendorReason() bool {
 var particulars = regexp.MustCompile(`"[^"]*"|“[^”]*”|\B'[^']*'\B|\S*[\d@]\S*`)
 
 // CauseField returns the field that counts for [Hold.Cause]. That is PactField, or "" for a brake, because all holds of a brake
-// have one cause.
+// have one cause. The same is true of a migration of rows.
 func (h *Hold) CauseField() crdt.Field {
-	if _, braked := h.Brake(); braked {
+	if _, braked := h.Brake(); braked || h.Code == CodeMigrationReview {
 		return ""
 	}
 	return h.PactField()
@@ -228,7 +233,7 @@ func (h *Hold) reason() verified.Reason {
 		return verified.Excluded
 	case CodeNotFound, CodeMissingElsewhere, CodeDeletedHere: // the record was moved out of a system's scope, or is a deleted ticket
 		return verified.OutOfScope
-	case CodeRefWaiting, CodeMaybeMoved, CodeDeferred, CodeReferenced, CodeFileUnavailable, CodeExisting, CodeConflictMerge:
+	case CodeRefWaiting, CodeMaybeMoved, CodeDeferred, CodeReferenced, CodeFileUnavailable, CodeExisting, CodeConflictMerge, CodeMigrationChecking:
 		return verified.Waiting
 	}
 	return verified.Held

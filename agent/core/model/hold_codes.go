@@ -66,6 +66,19 @@ const (
 	CodeTooComplex       = "value.too_complex"  // the text exceeds the limits of conversion
 )
 
+// Codes of the holds of migrations. The hold of a whole row has the field that it waits for as its Subject.
+const (
+	CodeMigrationChecking = "migration.checking" // quiet: the change waits until the table has been compared
+	CodeMigrationWaiting  = "migration.waiting"  // a column was rewritten here, and not yet in the other databases
+	CodeMigrationReview   = "migration.review"   // only one database has made this change during a migration of rows
+	CodeMigrationDiffers  = "migration.differs"  // the databases differ after a migration, and an operator must choose
+)
+
+// MigrationCodes returns the codes of the holds of migrations.
+func MigrationCodes() []string {
+	return []string{CodeMigrationChecking, CodeMigrationWaiting, CodeMigrationReview, CodeMigrationDiffers}
+}
+
 // Codes of the holds of child entries.
 const (
 	CodeEntryInternal          = "comment.internal"         // the system has no internal entries

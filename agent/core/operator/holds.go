@@ -4,7 +4,7 @@
 // package itself stores nothing in the agent's database.
 //
 // Within agent, it may import store/..., effect, entries, erasure, event, feed, fields, intents, lifecycle, links,
-// model, pipeline, plan, record, scan, txn and waits.
+// migration, model, pipeline, plan, record, scan, txn and waits.
 package operator
 
 import (
@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/migration"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -55,6 +56,10 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 		t.AddEffect(effect.CommandResult{AlreadyDone: true})
 		return nil
 	}
+	if e.Skip && h.IsOfMigration() {
+		t.AddEffect(effect.Refuse(effect.RefusedWholeRecord, "a change that waits for a migration cannot be skipped; choose one of the item's answers"))
+		return nil
+	}
 	if e.Skip && !h.IsSkippable() {
 		t.AddEffect(effect.Refuse(effect.RefusedWholeRecord, "a whole record cannot be skipped; fix the cause and retry it, or acknowledge it"))
 		return nil
@@ -79,6 +84,12 @@ func choose(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) (r effect.Com
 	switch {
 	case t.PactOf(h.System) == nil:
 		return effect.RefuseUnknownSystem(), nil
+	case h.IsOfMigration():
+		refusal, err := migration.Answer(t, h, e.Choice, e.By)
+		if refusal != "" {
+			r = effect.Refuse(effect.RefusedNoHold, refusal)
+		}
+		return r, err
 	case h.Code != model.CodeFor(e.Choice):
 		return effect.Refuse(effect.RefusedNoHold, "the inbox item offers no such choice"), nil
 	case e.Choice.IsSide():
@@ -177,6 +188,10 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	// The hold reports that another system no longer has the record. Only that system's site can end the absence.
 	if links.IsAbsence(h.Field) {
 		return links.UpdateAbsenceHold(t, e.System, e.Record, e.Field)
+	}
+	// Only equal values or a choice end the hold of a migration.
+	if h.IsOfMigration() {
+		return migration.Requeue(t, &h)
 	}
 	// The hold asks what to do with the records that both systems had before the sync. Check whether that question still applies.
 	if h.Code == model.CodeExisting {

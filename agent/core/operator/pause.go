@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/migration"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
 )
@@ -28,6 +29,10 @@ func HandlePause(t *txn.Txn, e event.PauseCommand) error {
 	}
 	isPrivate := p.Notice == "" && e.Notice == ""
 	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
+	// A pause for a migration stays one until an operator ends it.
+	if p.Migration = p.Migration || e.Migration; p.Migration {
+		p.UntilMillis = 0
+	}
 	t.AddEffect(effect.CommandResult{AlreadyDone: wasPaused})
 	if err := scan.PutPause(t, e.System, p); err != nil {
 		return err
@@ -53,7 +58,8 @@ func ApplyInitialPauses(t *txn.Txn, all []event.PauseCommand) error {
 	return nil
 }
 
-// HandleResume ends a system's pause and withdraws its notice.
+// HandleResume ends a system's pause and withdraws its notice. After a pause for a migration, the table is compared with the
+// other databases before its changes sync.
 func HandleResume(t *txn.Txn, e event.ResumeCommand) error {
 	p, wasPaused, err := scan.GetPause(t.Tx, e.System)
 	if err != nil {
@@ -62,6 +68,11 @@ func HandleResume(t *txn.Txn, e event.ResumeCommand) error {
 	t.AddEffect(effect.CommandResult{AlreadyDone: !wasPaused})
 	if err := scan.EndPause(t, e.System); err != nil {
 		return err
+	}
+	if p.Migration {
+		if err := migration.BeginRows(t, e.System); err != nil {
+			return err
+		}
 	}
 	if wasPaused && p.Notice == "" {
 		return nil

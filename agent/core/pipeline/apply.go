@@ -104,6 +104,8 @@ func applyAction(r *run, action plan.Action) error {
 		return waits.Decide(t, system, a.Record, a.Decision)
 	case plan.CountChange:
 		return waits.CountForBrake(t, system, a.Brake)
+	case plan.NoteMigrated:
+		return waits.NoteMigrated(t, system, a)
 	case plan.Wait:
 		return waits.Wait(t, a)
 	case plan.DropTombstone:

@@ -38,7 +38,7 @@ func Capture(p *FieldPlanner, open *Intent, replaced []crdt.Field) Unsettled {
 func captureFields(p *FieldPlanner, open *Intent) {
 	holdOversizeSets(p)
 	for _, f := range p.Sys.Binding.Fields() {
-		if !isWriting(open, f) && !IsHeldAsMissed(p, f) {
+		if !isWriting(open, f) && !IsHeldAsMissed(p, f) && !captureMigrated(p, f) {
 			KindOf(p.Pact, f).capture(p, f)
 		}
 	}

@@ -301,7 +301,7 @@ func ForgetRecreatedFields(p *FieldPlanner) (dropped bool) {
 		return false
 	}
 	for _, f := range p.BindingOf(p.System).Fields() {
-		if slices.ContainsFunc(p.BindingOf(p.System).Locals(f), func(name string) bool { return p.Rec.FieldSerials[name] > known }) {
+		if slices.ContainsFunc(p.BindingOf(p.System).Locals(f), func(name string) bool { return p.Rec.FieldSerials[name] > known }) && !isRefilled(p, f) {
 			p.EditShadow().Fields.DeleteFunc(func(name crdt.Field, _ shadow.Field) bool {
 				set, _ := name.ElementOf()
 				return name == f || set == f

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // This file compares a read with the record's shadow as a whole, and stores the record's number and revision in the shadow.
@@ -81,13 +82,14 @@ func LacksSyncedField(rc *Context) bool {
 	})
 }
 
-// DiffersFromShadow reports whether any mapped field differs from its shadow.
-func DiffersFromShadow(rc *Context) bool {
+// DiffersFromShadow reports whether any mapped field differs from its shadow. A field does not count if a migration explains the
+// difference; see [model.IsRetyped]. With a nil schema, all fields count.
+func DiffersFromShadow(rc *Context, schema *agentv1.TableSchema) bool {
 	return slices.ContainsFunc(rc.Sys.Binding.Fields(), func(f crdt.Field) bool {
 		locals := rc.Locals(f)
 		old, sameLocals := rc.Shadow.Field(f).Observed.Tuple().Only(locals)
 		now, returned := model.TupleOf(rc.Rec.Fields, locals)
-		return sameLocals && returned && !model.EqualTuple(old, now)
+		return sameLocals && returned && !model.EqualTuple(old, now) && !model.IsRetyped(schema, rc.Sys.Binding, rc.Rec, f)
 	})
 }
 

@@ -43,6 +43,7 @@ type Captured struct {
 // [Write] applies.
 func Capture(p *CaptureInput) (out Captured) {
 	switch {
+	case p.Confirmed.Mode == Deleted && plan.HoldDeleteForMigration(p.Planner):
 	case p.Confirmed.Mode == Deleted:
 		lifecycle.CaptureDelete(p.Fields, p.Deletion)
 	case p.Confirmed.Mode == Paused:

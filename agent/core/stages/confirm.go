@@ -211,6 +211,9 @@ func isComparable(p *confirmation) bool {
 		p.Requeue()
 		return false
 	}
+	if plan.AwaitColumns(p.Planner) {
+		return false
+	}
 	if p.Shadow.Generation < p.Self.Generation && p.LacksKeys(p.ID) { // recovering the shadow needs the pact's values
 		return false
 	}

@@ -65,6 +65,9 @@ func Identify(p *IdentifyInput) NewLink {
 }
 
 func identify(p *IdentifyInput) NewLink {
+	if plan.AwaitColumns(p.Planner) {
+		return NewLink{}
+	}
 	if i := slices.IndexFunc(p.Local.Moves, func(m plan.Move) bool { return mayHaveMoved(p, &m) }); i >= 0 {
 		return followMove(p, &p.Local.Moves[i])
 	}

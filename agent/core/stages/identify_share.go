@@ -22,7 +22,7 @@ func deferSharing(p *IdentifyInput) bool {
 	unshared := awaitsBackfill(p) || sendsNoFields(p)
 	// No shared record has this row's primary key any more, so an earlier collision is over.
 	p.CloseHoldWithCode(p.LocalID(), model.CodeKeyCollision)
-	if awaitDecision(p, unshared) || unshared || deferRow(p) {
+	if awaitDecision(p, unshared) || unshared || deferRow(p) || plan.HoldShareForMigration(p.Fields) {
 		return true
 	}
 	held := lifecycle.HoldPossibleDuplicate(p.Planner, p.LocalID(), p.Local.OwnCreates) || holdIfLinksUnreadable(p) || awaitReference(p) ||

@@ -38,6 +38,7 @@ func ReadFailed(p *CallInput, e *event.ReadFailed) {
 	notFound := fault.Class == connectors.ClassNotFound
 	if !linked && notFound {
 		p.Do(plan.ForgetUnlinked)
+		plan.CloseMigrationHolds(p.Planner, p.LocalID())
 		// The record is gone, so its holds are obsolete. If it was a duplicate that the agent had created, it is not read again.
 		if p.CloseHoldWithCode(p.LocalID(), model.CodeRecordInvalid, model.CodeMatchFailed, model.CodeRecordBug); p.Call.Duplicate != nil {
 			p.CloseHold(p.LocalID(), "")

@@ -78,6 +78,9 @@ func Resolve(p *ResolveInput) (writable bool) {
 		// No delete reaches a follower, and it has no edits that could conflict.
 		return true
 	}
+	if plan.HoldDeleteForMigration(p.Planner) {
+		return false
+	}
 	// Reconcile applies a delete from another system. It is told whether the record has just come back into scope, and whether an
 	// edit is still unsent because the user may be typing.
 	if !lifecycle.Reconcile(p.Entries, &p.Deletion, p.Confirmed.reentered, len(p.Captured.unsettled.Debounced) > 0) {

@@ -157,7 +157,7 @@ func isSettled(p *plan.Planner) bool {
 	}
 	hasOpenWork := func() bool { return r.Write != nil || len(r.Unconfirmed) > 0 || len(r.Holds.Open) > 0 }
 	switch {
-	case !CanWriteFromShadow(&p.Sys.Capabilities), sh.Revision == "":
+	case !CanWriteFromShadow(&p.Sys.Capabilities), sh.Revision == "", model.IsMigrating(p.State.GetSchema()):
 		return false
 	case sh.State() != shadow.Synced, sh.SplitWrites, isOutdated():
 		// The record is paused or deleted, its fields are written one by one after a refusal, or its shadow is unreliable. That is

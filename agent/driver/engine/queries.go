@@ -139,6 +139,16 @@ func (r Shadows) Compare(keys []connectors.Key, results []connectors.ReadResult)
 	return s, err
 }
 
+// CountActive implements systemio.Shadows.
+func (r Shadows) CountActive() (n int, err error) {
+	err = r.Engine.View(func(tx store.Tx) error {
+		linked, inactive, err := shadow.Count(tx, r.System)
+		n = linked - inactive
+		return err
+	})
+	return n, err
+}
+
 // CountUnlinked implements systemio.Shadows.
 func (r Shadows) CountUnlinked(keys []connectors.Key) (n int, err error) {
 	err = r.Engine.View(func(tx store.Tx) error {

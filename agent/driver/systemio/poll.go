@@ -185,6 +185,7 @@ type progress struct {
 	changedAt   time.Time // when a listing last reported a change
 	listedAt    time.Time // when the last listing began
 	failedAt    time.Time // when polls began to fail
+	rewriteAt   time.Time // when a large table was last sampled for a rewritten column
 	// witnessed is the cursor after the last listing that had records. If they were hidden since, the empty
 	// listings may have passed changes, and the next one starts there again.
 	witnessed connectors.Cursor
@@ -325,6 +326,9 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 		} else if restarted {
 			cursor = nil
 		}
+	}
+	if err := l.awaitAlter(ctx, p, &page); err != nil {
+		return err
 	}
 	if err := l.screenPage(ctx, p, &page); err != nil {
 		return err

@@ -45,6 +45,8 @@ type Shadows interface {
 	SampleKeys() ([]connectors.Key, error)
 	// Compare is core.CompareSample.
 	Compare(keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error)
+	// CountActive returns the number of synced records.
+	CountActive() (int, error)
 	// CountUnlinked returns how many of keys are not linked.
 	CountUnlinked(keys []connectors.Key) (int, error)
 	// GuardsEdits is model.Config.GuardsEdits, and IsGuardReading is waits.IsGuardReading.

@@ -39,6 +39,8 @@ func (reloadedTable) Recovery() (model.Recovery, error) { return model.Recovery{
 
 func (reloadedTable) Position() (model.Position, error) { return model.Position{}, nil }
 
+func (reloadedTable) CountActive() (int, error) { return 0, nil }
+
 func (reloadedTable) CountUnlinked([]connectors.Key) (int, error) { return 0, nil }
 
 func (reloadedTable) GuardsEdits() bool { return true }

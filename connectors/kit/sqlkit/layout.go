@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -40,6 +39,8 @@ type Column struct {
 	declaredTarget string
 	// Identity means GENERATED ALWAYS AS IDENTITY: an insert may give the value, but an update cannot change it.
 	Identity bool
+	// Serial is as in connectors.ColumnType.
+	Serial int
 
 	columnType ColumnType
 	storage    connectors.Column
@@ -143,7 +144,7 @@ type Layout struct {
 	HasCorrelations bool
 	Triggers        Triggers
 
-	columnsDigest func() string // see Table.ColumnsDigest
+	types func() *connectors.Columns
 }
 
 // Describer is the object of an SQL connector.
@@ -155,15 +156,7 @@ type Describer interface {
 // NewLayout returns the layout of a table without columns.
 func NewLayout(table string) *Layout {
 	l := &Layout{Table: table, ByName: map[string]*Column{}, Constraints: map[string][]string{}}
-	l.columnsDigest = sync.OnceValue(func() string {
-		var parts []string
-		for _, table := range l.tables() {
-			for _, c := range table.Columns {
-				parts = append(append(parts, c.Name, c.columnType.Name, strconv.FormatBool(c.NotNull)), c.columnType.Labels...)
-			}
-		}
-		return Digest(parts...)
-	})
+	l.types = sync.OnceValue(l.describeTypes)
 	return l
 }
 
@@ -259,7 +252,7 @@ func (l *Layout) Schema() connectors.Schema {
 		fields = append(fields, c.schema())
 	}
 	slices.SortFunc(fields, func(a, b connectors.FieldSchema) int { return strings.Compare(a.Name, b.Name) })
-	return connectors.Schema{Fields: fields}
+	return connectors.Schema{Fields: fields, Columns: l.Types()}
 }
 
 // CheckScope verifies that the columns in the scope's settings counters and no_refs exist.

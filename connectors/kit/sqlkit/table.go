@@ -125,7 +125,7 @@ func (t *Table[L]) ColumnsDigest() string {
 	if l == none {
 		return ""
 	}
-	return l.Base().columnsDigest()
+	return l.Base().Types().Digest
 }
 
 // Reload returns the table's current definition.

@@ -11,6 +11,9 @@ import (
 
 // newStatement validates w and converts its values.
 func (l *Layout) newStatement(w *connectors.Write, counters []string) (*Statement, error) {
+	if err := l.checkColumns(w); err != nil {
+		return nil, err
+	}
 	values, err := l.Assignments(*w, counters)
 	if err != nil {
 		return nil, err

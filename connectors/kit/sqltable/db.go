@@ -54,6 +54,8 @@ type Syntax struct {
 	// They may use the table [CorrelationsTable].
 	Mark, Unmark string
 	Unchecked    Unchecked
+	// Statement, if set, is the query for Definition.Statement, given a table's name.
+	Statement string
 	// Typeless means that a column can hold a value of any type.
 	Typeless bool
 	// PageBytes, unless it is 0, ends a page with the row that brings its texts to that size. It suits a database
@@ -76,6 +78,8 @@ type Definition struct {
 	Database string
 	// Returning means that INSERT supports RETURNING.
 	Returning bool
+	// Statement is the table's CREATE statement, if the database has Syntax.Statement.
+	Statement string
 }
 
 // Detail is what a [Definition] adds to a column.

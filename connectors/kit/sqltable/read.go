@@ -61,8 +61,18 @@ func (tx *transaction) SelectChildren(ctx context.Context, child int, parents []
 	return rows, l.keySpace, err
 }
 
-// checkKeySpace must follow a query of the table, which then cannot be truncated before the transaction ends.
+// checkKeySpace must follow a query of the table, which then cannot be truncated before the transaction ends. In a
+// database without key spaces, it notices a table that was rebuilt with another definition.
 func (tx *transaction) checkKeySpace(ctx context.Context, l *Layout) error {
+	if query := tx.table.db.syntax.Statement; query != "" {
+		rows, err := tx.Query(ctx, query, l.Table)
+		if err != nil {
+			return err
+		}
+		if len(rows) == 0 || rows[0].Text(0) != l.Statement {
+			return errStaleLayout
+		}
+	}
 	if tx.table.scope.StableKeys {
 		return nil
 	}
@@ -107,7 +117,7 @@ func (l *Layout) record(r Row, sel connectors.Selection) *connectors.Record {
 			fields[c.Name] = c.Read(columnText(c, r[j]), sel)
 		}
 	}
-	return &connectors.Record{Key: KeyOf(l.Key, key), KeySpace: l.keySpace, Revision: l.revision(r), Fields: fields}
+	return &connectors.Record{Key: KeyOf(l.Key, key), KeySpace: l.keySpace, Revision: l.revision(r), Fields: fields, Columns: l.Types()}
 }
 
 // revision returns 96 bits of a digest of a row and of what gives it meaning.

@@ -273,7 +273,7 @@ func newInboxResolve() *cobra.Command {
   pair                      save the counterparts in --pair, and retry
   approve, reject, always   decide on a mass change; always also allows such edits of the table from now on
   keep, restore             close conflicts with the current value, or one conflict with the replaced value
-  mine, theirs              choose whose values rows with the same primary key get
+  mine, theirs              choose whose values rows with the same primary key get, or answer after a migration
   match, copy               link the records that both sides had before the sync, or copy them
   link, merge, replace      link a record to --target, merge it with its duplicate, or sync it instead of that
   secret                    test and save the password or token in --secret-file

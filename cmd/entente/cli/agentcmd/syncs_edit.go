@@ -26,7 +26,7 @@ type syncEdit struct {
 	agents                                                         selector
 	change                                                         adminv1.SyncChange
 	tables                                                         adminv1.Follow
-	dryRun, remove, follow, skipStatements                         bool
+	dryRun, remove, follow, pause, skipStatements                  bool
 	field, record, direction, draft                                string
 	addFields, uses, pairs, addValues, options, matches, constants []string
 }
@@ -42,7 +42,10 @@ partner, --add-field and --add-value take only your system, and --map takes an a
 rules, edit the output of entente sync export --rules, and pass it to entente sync apply.
 
 After a migration, --follow finds the new, renamed, widened and dropped columns and tables of the sync's databases. It
-never drops one, and shares a new one only if --share names it, as TABLE or TABLE.COLUMN, or as '*' for all.`)
+never drops one, and shares a new one only if --share names it, as TABLE or TABLE.COLUMN, or as '*' for all.
+
+Before a migration that also changes rows, run --follow --pause. It lets the pending changes arrive, and pauses the sync.
+When all databases are migrated, --follow compares them and resumes. Differences wait in the inbox, and give exit code 4.`)
 	c.RunE = f.run
 	flags := c.Flags()
 	flags.StringArrayVar(&f.addFields, "add-field", nil, "sync two fields with each other: `SYSTEM:FIELD=SYSTEM:FIELD`")
@@ -60,6 +63,7 @@ never drops one, and shares a new one only if --share names it, as TABLE or TABL
 	flags.Bool("pass-through", false, passThroughUsage)
 	flags.Bool("send-deletes", false, sendDeletesUsage)
 	flags.BoolVar(&f.follow, "follow", false, "follow the changed tables and columns of the databases")
+	flags.BoolVar(&f.pause, "pause", false, "with --follow, first pause the sync for a migration that has yet to run")
 	flags.StringSliceVar(&f.tables.Share, "share", nil, "with --follow, the new tables and columns to sync")
 	flags.StringSliceVar(&f.tables.Ignore, "ignore", nil, "with --follow, the tables and columns to leave out and report no more")
 	flags.StringToStringVar(&f.tables.Renames, "rename", nil, "with --follow, a table or column that has a new name: `OLD=NEW`")
@@ -69,6 +73,7 @@ never drops one, and shares a new one only if --share names it, as TABLE or TABL
 	cmdutil.AddDryRunFlag(c, &f.dryRun, "show the change without making it")
 	cmdutil.AddYesFlag(c)
 	cmdutil.AddReasonFlag(c, &f.change.Reason)
+	c.MarkFlagsMutuallyExclusive("pause", "dry-run")
 	f.agents.addFlags(c)
 	return c
 }
@@ -78,7 +83,7 @@ func (f *syncEdit) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	f.addBindingEdits()
-	if f.follow || proto.Size(&f.tables) > 0 {
+	if f.follow || f.pause || proto.Size(&f.tables) > 0 {
 		f.change.Follow = &f.tables
 	}
 	if f.skipStatements {
@@ -104,6 +109,9 @@ func (f *syncEdit) run(c *cobra.Command, args []string) error {
 		if err := f.selectBindings(agent, switches); err != nil {
 			return err
 		}
+	}
+	if f.change.Follow != nil {
+		return followMigration(agent, &f.change, f.pause, f.dryRun)
 	}
 	return changeSync(agent, &f.change, f.dryRun)
 }
@@ -214,6 +222,11 @@ func (f *syncEdit) addBindingEdits() {
 // changeSync shows the proposal for a change, and applies it unless dryRun is set. If change.Confirmed has the hash of an
 // earlier plan, that takes the place of the question.
 func changeSync(c *Session, change *adminv1.SyncChange, dryRun bool) error {
+	return applyChange(c, change, dryRun, func(summary, next string, result map[string]any) error { return c.Done(summary, next, result) })
+}
+
+// applyChange is changeSync with the function that reports an applied change.
+func applyChange(c *Session, change *adminv1.SyncChange, dryRun bool, done func(summary, next string, result map[string]any) error) error {
 	change.Plan, change.Sample = true, (dryRun || len(change.Fields) > 0) && change.Follow == nil
 	proposal, err := withProgress(c, c.ProposeChange, change)
 	if err != nil {
@@ -266,7 +279,7 @@ func changeSync(c *Session, change *adminv1.SyncChange, dryRun bool) error {
 			summary += " other than what the warnings ask for"
 		}
 	}
-	return c.Done(summary, c.CommandLine("sync show", name), map[string]any{"name": name, "waiting_for": applied.WaitingFor})
+	return done(summary, c.CommandLine("sync show", name), map[string]any{"name": name, "waiting_for": applied.WaitingFor})
 }
 
 func writeProposal(w *render.Text, titles *names.Names, proposal *adminv1.Proposal) {

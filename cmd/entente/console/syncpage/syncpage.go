@@ -37,7 +37,7 @@ func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
 		"sharing": mapping.Sharing, "words": fieldtable.Words, "progress": display.Progress, "aloud": display.Words,
 		"plural": plural, "schedule": describeSchedule, "place": display.Place, "recordNumber": display.Number,
-		"recordTitle": display.RecordTitle, "recordURL": display.RecordPath, "recordState": display.RecordState,
+		"recordTitle": display.RecordTitle, "recordURL": display.RecordPath, "recordState": display.RecordState, "itemText": inboxtext.Of,
 	}), now: site.Now}
 	site.Handle("GET /{$}", p.list)
 	site.Handle("GET /syncs", p.list)

@@ -1215,6 +1215,8 @@ type SystemStatus struct {
 	Table bool `protobuf:"varint,61,opt,name=table,proto3" json:"table,omitempty"`
 	// The table's database has gone back in time, and its rows are being compared with what was synced.
 	CheckingRestore bool `protobuf:"varint,90,opt,name=checking_restore,json=checkingRestore,proto3" json:"checking_restore,omitempty"`
+	// The table is being compared with the other databases after a migration. That needs nobody.
+	CheckingMigration bool `protobuf:"varint,54,opt,name=checking_migration,json=checkingMigration,proto3" json:"checking_migration,omitempty"`
 	// At most 20 of the writes in doubt that wait for their retry.
 	AmbiguousWrites []*AmbiguousWrite `protobuf:"bytes,17,rep,name=ambiguous_writes,json=ambiguousWrites,proto3" json:"ambiguous_writes,omitempty"`
 	// The kinds of brakes that are engaged or still have waiting holds.
@@ -1398,6 +1400,13 @@ func (x *SystemStatus) GetTable() bool {
 func (x *SystemStatus) GetCheckingRestore() bool {
 	if x != nil {
 		return x.CheckingRestore
+	}
+	return false
+}
+
+func (x *SystemStatus) GetCheckingMigration() bool {
+	if x != nil {
+		return x.CheckingMigration
 	}
 	return false
 }
@@ -2209,7 +2218,9 @@ type Pause struct {
 	By     string                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
 	Reason string                 `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The message for the other sites.
-	Notice        string `protobuf:"bytes,8,opt,name=notice,proto3" json:"notice,omitempty"`
+	Notice string `protobuf:"bytes,8,opt,name=notice,proto3" json:"notice,omitempty"`
+	// The pause is for a migration. When it ends, the tables are compared before their changes sync.
+	Migration     bool `protobuf:"varint,50,opt,name=migration,proto3" json:"migration,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2300,6 +2311,13 @@ func (x *Pause) GetNotice() string {
 	return ""
 }
 
+func (x *Pause) GetMigration() bool {
+	if x != nil {
+		return x.Migration
+	}
+	return false
+}
+
 type PauseSystemsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name of a system, binding or pact. Empty selects all systems.
@@ -2307,7 +2325,9 @@ type PauseSystemsRequest struct {
 	Until  *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=until,proto3" json:"until,omitempty"`
 	Reason string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// At most 500 bytes. If it is empty, the pause is not announced to other sites.
-	Notice        string `protobuf:"bytes,4,opt,name=notice,proto3" json:"notice,omitempty"`
+	Notice string `protobuf:"bytes,4,opt,name=notice,proto3" json:"notice,omitempty"`
+	// Let the pending changes arrive first, and set Pause.migration. It excludes until.
+	Migration     bool `protobuf:"varint,50,opt,name=migration,proto3" json:"migration,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2368,6 +2388,13 @@ func (x *PauseSystemsRequest) GetNotice() string {
 		return x.Notice
 	}
 	return ""
+}
+
+func (x *PauseSystemsRequest) GetMigration() bool {
+	if x != nil {
+		return x.Migration
+	}
+	return false
 }
 
 type PauseSystemsResponse struct {
@@ -2618,7 +2645,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\apartner\x18\x02 \x01(\tR\apartner\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\x91\t\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"\xc0\t\n" +
 	"\fSystemStatus\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -2640,7 +2667,8 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\rpending_notes\x18\x0f \x01(\rR\fpendingNotes\x12%\n" +
 	"\x0emissing_fields\x18\x10 \x03(\tR\rmissingFields\x12\x14\n" +
 	"\x05table\x18= \x01(\bR\x05table\x12)\n" +
-	"\x10checking_restore\x18Z \x01(\bR\x0fcheckingRestore\x12K\n" +
+	"\x10checking_restore\x18Z \x01(\bR\x0fcheckingRestore\x12-\n" +
+	"\x12checking_migration\x186 \x01(\bR\x11checkingMigration\x12K\n" +
 	"\x10ambiguous_writes\x18\x11 \x03(\v2 .entente.admin.v1.AmbiguousWriteR\x0fambiguousWrites\x12#\n" +
 	"\ractive_brakes\x18\x12 \x03(\tR\factiveBrakes\x12\x16\n" +
 	"\x06guards\x18> \x03(\tR\x06guards\x12\x0e\n" +
@@ -2716,7 +2744,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x05nodes\x18\x02 \x01(\rR\x05nodes\x12\x14\n" +
 	"\x05error\x18\x03 \x01(\tR\x05error\"\x14\n" +
 	"\x12PollSystemsRequest\"\x15\n" +
-	"\x13PollSystemsResponse\"\xeb\x01\n" +
+	"\x13PollSystemsResponse\"\x89\x02\n" +
 	"\x05Pause\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x12\n" +
@@ -2725,12 +2753,14 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x05until\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x0e\n" +
 	"\x02by\x18\x06 \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\a \x01(\tR\x06reason\x12\x16\n" +
-	"\x06notice\x18\b \x01(\tR\x06notice\"\x8b\x01\n" +
+	"\x06notice\x18\b \x01(\tR\x06notice\x12\x1c\n" +
+	"\tmigration\x182 \x01(\bR\tmigration\"\xa9\x01\n" +
 	"\x13PauseSystemsRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06notice\x18\x04 \x01(\tR\x06notice\"G\n" +
+	"\x06notice\x18\x04 \x01(\tR\x06notice\x12\x1c\n" +
+	"\tmigration\x182 \x01(\bR\tmigration\"G\n" +
 	"\x14PauseSystemsResponse\x12/\n" +
 	"\x06pauses\x18\x01 \x03(\v2\x17.entente.admin.v1.PauseR\x06pauses\"B\n" +
 	"\x14ResumeSystemsRequest\x12\x12\n" +
