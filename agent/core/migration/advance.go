@@ -151,8 +151,7 @@ func advanceRound(t *txn.Txn, system string, st *waits.SystemState, m *model.Mig
 	if waiting, err := mustWait(t, system, m, others); err != nil {
 		return err
 	} else if !waiting {
-		m.ClearedMillis = t.Now
-		return enter(t, system, m, agentv1.Migration_PHASE_CHECKING)
+		return clearRound(t, system, m, st.ListedMillis-roundTime.Milliseconds())
 	}
 	m.Turn, m.Paired = others.lastTurn(m)+1, m.Field == "" && others.paired
 	if others.letSend(m) {
@@ -169,6 +168,27 @@ func advanceRound(t *txn.Txn, system string, st *waits.SystemState, m *model.Mig
 		}
 	}
 	return enter(t, system, m, agentv1.Migration_PHASE_WAITING)
+}
+
+// clearRound lets the changes sync that have waited since clearedMillis or longer. A later change may belong to a statement that
+// has not been listed in full, so it counts for the next round.
+func clearRound(t *txn.Txn, system string, m *model.Migration, clearedMillis int64) error {
+	var later int64
+	err := waits.EachHold(t.Tx, system, nil, func(h model.Hold) error {
+		if h.Code == model.CodeMigrationChecking && h.Outgoing && h.Field != "" && h.PactField() == crdt.Field(m.Field) && h.SinceMillis > clearedMillis {
+			later++
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	rewritten := min(later, m.Rewritten)
+	m.ClearedMillis = clearedMillis
+	if err := enter(t, system, m, agentv1.Migration_PHASE_CHECKING); err != nil || later == 0 {
+		return err
+	}
+	return update(t, system, func(*agentv1.TableSchema) { m.RoundMillis, m.Rewritten = t.Now, rewritten })
 }
 
 // mustWait reports whether the round that has just ended shows a migration that the other databases must run too.

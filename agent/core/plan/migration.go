@@ -165,6 +165,10 @@ func captureMigrated(p *FieldPlanner, f crdt.Field) (handled bool) {
 	kind, old := KindOf(p.Pact, f), p.Shadow.Field(f).Observed
 	version, received := newestVersion(p, f)
 	d := Migrated{Local: old == "" || !old.Equal(observed), Received: received}
+	if d.Local && h.Code == model.CodeMigrationChecking && !h.Outgoing { // the edit has not waited as long as the received value
+		closeFieldHold(p, f)
+		h = model.Hold{}
+	}
 	m, action := decideField(p, f, d, &h)
 	// A counter that equals the sum by chance still has a delta to send, unless a migration is known to have changed it.
 	trustsEqual := kind.Versioned() || action != MigratedCheck && action != MigratedUnaffected
@@ -313,10 +317,10 @@ func HoldShareForMigration(p *FieldPlanner) bool {
 func HoldCreateForMigration(p *Planner, life crdt.OpID) bool {
 	return holdRowForMigration(p, model.Hold{Record: p.ID, Version: life}, func(f crdt.Field) (crdt.OpID, bool) {
 		if model.IsCounter(p.Pact, f) {
-			sum, _ := SumCounter(p.Registers(p.Key("")).Counter(p.Keys(), p.Pact, f)) // the create reports a problem
+			sum, _ := SumCounter(p.Registers(p.KeyOf(p.ID, "")).Counter(p.Keys(), p.Pact, f)) // the create reports a problem
 			return sum.Newest.Op.ID(), !sum.Newest.IsZero()
 		}
-		r := p.Desired(p.Key(f))
+		r := p.Desired(p.KeyOf(p.ID, f))
 		v, _ := p.Readable(&r)
 		return r.Op.ID(), !v.IsNull() && p.Sys.Binding.Receives(f)
 	})
