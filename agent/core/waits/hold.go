@@ -104,7 +104,8 @@ func OpenHold(t *txn.Txn, h model.Hold) error {
 	if (renewed || old.Quiet) && !h.Quiet {
 		opened := notice
 		opened.Kind = effect.NoticeHoldOpened
-		_, opened.Repeated = h.Brake() // NoticeBraked stands for all holds of a brake
+		_, opened.Repeated = h.Brake()                                                                                   // NoticeBraked stands for all holds of a brake
+		opened.Repeated = opened.Repeated || h.Code == model.CodeMigrationWaiting || h.Code == model.CodeMigrationReview // any number of rows
 		t.AddEffect(opened)
 	}
 	// Report once for each received version that the system or the binding cannot accept it.

@@ -5,10 +5,16 @@ package data_test
 import (
 	"encoding/json"
 	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // toCents has the migration of each kind of database that turns the column price into cents.
@@ -179,6 +185,50 @@ func TestMigrationOfRowsPausesAndCompares(t *testing.T) {
 			s.awaitRow("t WHERE id = 41 AND (SELECT count(*) FROM t WHERE name = 'b') = 3 AND (SELECT count(*) FROM t) = 29")
 		}
 		a.awaitItems()
+		a.agent.CheckInSync()
+	})
+}
+
+var applyButton = regexp.MustCompile(`name="apply" value="(\w+)"`)
+
+func TestMigrationInTheConsole(t *testing.T) {
+	t.Parallel()
+	forEachPair(t, [][2]string{{sqlite, sqlite}}, func(t *testing.T, a, b *site) {
+		a.createPrices("t")
+		createSync(a, b, a.name, b.name)
+		b.awaitRow("t WHERE id = 30 AND (SELECT count(*) FROM t) = 30")
+		console, err := rig.SignIn(nil, a.agent.Entente("console"))
+		must(t, err)
+		defer console.CloseIdleConnections()
+		read := func(resp *http.Response, err error) string {
+			must(t, err)
+			defer resp.Body.Close()
+			page, err := io.ReadAll(resp.Body)
+			if must(t, err); resp.StatusCode != http.StatusOK {
+				t.Fatalf("%s: %s", resp.Status, page)
+			}
+			return string(page)
+		}
+		address := console.URL + "/syncs/shop/follow"
+		wantText(t, read(console.Get(address)), `name="migration" value="pause"`)
+		read(console.PostForm(address, url.Values{"migration": {"pause"}}))
+
+		const migration = "UPDATE t SET n = n * 100"
+		a.exec(migration)
+		shown := applyButton.FindStringSubmatch(read(console.Get(address)))
+		if shown == nil {
+			t.Fatal("the page does not offer to resume")
+		}
+		read(console.PostForm(address, url.Values{"apply": {shown[1]}}))
+		a.awaitItems("migration.review 30")
+		a.await("the link to the differences", "true", func() string {
+			return fmt.Sprint(strings.Contains(read(console.Get(address+"?compared=1")), `<li><a href="/inbox/`))
+		})
+		b.wantCount("t WHERE n = id", 30)
+		b.exec(migration)
+		a.awaitItems()
+		a.wantCount("t WHERE n = 100 * id", 30)
+		b.wantCount("t WHERE n = 100 * id", 30)
 		a.agent.CheckInSync()
 	})
 }
