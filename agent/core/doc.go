@@ -29,7 +29,7 @@
 //	ReadAttachment   AttachmentRead
 //	FetchAttachment  AttachmentFetched
 //
-// Wake asks for a Woken event, and Publish for the outbox to be sent to the hub. Notices and command
+// Wake asks for a Woken event, Poll for a listing, and Publish for the outbox to be sent to the hub. Notices and command
 // results need no answer. The driver itself polls the systems (Listed, Hinted), talks to the hub
 // (Handshake, FeedBatch, Acked, ReseedAcked) and forwards the operator's commands.
 //
