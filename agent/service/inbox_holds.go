@@ -219,17 +219,25 @@ func (v *inboxView) holdEntry(t *holdTally, sample []model.Hold) (*inboxEntry, e
 	if first.Referrer.Cascades {
 		e.Actions = slices.Insert(e.Actions, len(e.Actions)-1, admin.Always)
 	}
+	var err error
+	if first.IsOfMigration() {
+		if e.Actions, err = v.migrationActions(first); err != nil {
+			return nil, err
+		}
+	}
 	if t.open == 0 {
 		e.Severity, e.Actions = adminv1.InboxItem_SEVERITY_NONE, slices.DeleteFunc(e.Actions, func(a adminv1.InboxAction) bool { return a == admin.Acknowledge && !first.Quiet })
 	}
 	v.addSystem(e, first.System)
-	var err error
 	if e.Example, err = v.describeChange(first); err != nil {
 		return nil, err
 	}
 	e.Message = e.Example.Message
 	if _, braked := first.Brake(); braked {
 		e.Actions = []adminv1.InboxAction{admin.Retry}
+		return e, nil
+	}
+	if first.Code == model.CodeMigrationReview { // its rows differ in any field
 		return e, nil
 	}
 	if e.Field = e.Example.Field; first.HasVendorReason() {
@@ -317,6 +325,9 @@ func (v *inboxView) alwaysSystems(system string, kind model.BrakeKind) []string 
 
 // itemActions returns the actions that apply to all holds with the cause of h at once.
 func itemActions(h *model.Hold) (actions []adminv1.InboxAction) {
+	if h.IsOfMigration() {
+		return migratedRowActions(h)
+	}
 	switch h.Code {
 	case model.CodeKeyCollision:
 		actions = append(actions, admin.Mine, admin.Theirs)

@@ -115,6 +115,9 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 		p.WaitLonger("the row's primary key was changed, and the delete of the old key is not decided yet")
 		return
 	}
+	if plan.HoldCreateForMigration(p.Planner, life.Op.ID()) {
+		return
+	}
 	in := planCreate(p)
 	if in == nil {
 		return
@@ -157,6 +160,7 @@ func cancelCreate(p *CreateInput) {
 // closeWaitingHolds closes the holds of a create that is no longer needed.
 func closeWaitingHolds(p *CreateInput) {
 	p.CloseHoldWithCode(p.ID, model.CodeKeyOutOfScope, model.CodeLinkUncertain, model.CodeCreateRefused, model.CodeFailed, model.CodeAcceptFailed, model.CodeDeletedHere)
+	plan.CloseMigrationHolds(p.Planner, p.ID)
 	p.SetSearch(p.ID, nil)
 	closeReferenceHolds(p.Planner)
 }
@@ -223,6 +227,7 @@ func startCreate(p *CreateInput, in *plan.Intent) {
 	if old := p.Shared.Predecessor; old != nil {
 		w.Replaces, w.IfRevision = old.Key, old.Revision
 	}
+	w.IfColumns = p.State.GetSchema().GetDigest() // an update is conditional on its revision, which changes with the columns
 	p.StartWrite(in, w)
 }
 

@@ -107,6 +107,8 @@ func applyAction(r *run, action plan.Action) error {
 			return waits.CountDelete(t, system, id, r.arrivedMillis)
 		}
 		return waits.CountForBrake(t, system, a.Brake)
+	case plan.NoteMigrated:
+		return waits.NoteMigrated(t, system, a)
 	case plan.Wait:
 		return waits.Wait(t, a)
 	case plan.DropTombstone:

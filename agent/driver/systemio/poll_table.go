@@ -44,6 +44,8 @@ type Shadows interface {
 	SampleKeys() ([]connectors.Key, error)
 	// Compare is core.CompareSample.
 	Compare(keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error)
+	// CountActive returns the number of synced records.
+	CountActive() (int, error)
 	// GuardsDeletes and GuardsEdits are the methods of model.Config, and IsGuardReading is waits.IsGuardReading.
 	GuardsDeletes() bool
 	GuardsEdits() bool

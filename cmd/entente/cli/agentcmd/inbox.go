@@ -275,6 +275,7 @@ func newInboxResolve() *cobra.Command {
   approve, reject, always   decide on a mass change; always also allows such edits of the table from now on
   keep, restore             close conflicts with the current value, or one conflict with the replaced value
   mine, theirs, both        choose whose values rows with the same primary key get, or give the row here a new id
+  mine, theirs              choose whose values stay after a migration
   always                    let deletes cascade through the item's foreign key from now on
   match, copy               link the records that both sides had before the sync, or copy them
   link, merge, replace      link a record to --target, merge it with its duplicate, or sync it instead of that
