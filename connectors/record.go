@@ -77,6 +77,9 @@ type Record struct {
 	// Logged is the time of the last change of a row that was listed from a database's log, on the database's clock. Unlike Updated,
 	// it may be older than the row's values, and decides no conflict. It is zero for every other record.
 	Logged time.Time
+	// Edits has, for some Fields of a row, the time of the entry in its database's log that stored their values. A log without old
+	// rows also dates a field that the entry has left as it was, so a time counts only for a value that is new to the caller.
+	Edits []FieldEdit
 	// Requester is the person on whose behalf a ticket was opened, such as Zendesk's requester, ServiceNow's caller or
 	// Jira's reporter. It is set regardless of the selection. It is zero if the system knows only CreatedBy.
 	Requester Actor
@@ -103,6 +106,14 @@ type Record struct {
 	// Workflows holds the known transitions of each status field, for this record
 	// and account. It may cover only the next step, or be empty. It is read-only.
 	Workflows map[string]Workflow
+}
+
+// FieldEdit is when a field got its value.
+type FieldEdit struct {
+	Field string
+	At    time.Time // on the system's clock
+	// Uncertainty is how much earlier that may have been, if the log has only whole seconds.
+	Uncertainty time.Duration
 }
 
 // Change is one change of one field in a system's history.

@@ -73,6 +73,7 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 		if !e.Since.IsZero() {
 			waits.StartPast(st, e.Since)
 		}
+		advanceDated(st, &e, t.Now)
 		// The listing is complete only up to the time at which its last page was requested.
 		if st.Cursor = e.Next; !e.More {
 			st.ListedMillis = t.Now - e.Elapsed.Milliseconds()
@@ -216,6 +217,9 @@ func enqueueListed(t *txn.Txn, e *event.Listed, item connectors.Item, fresh bool
 	} else if skip && !mayHaveCommand {
 		// The record may still count in the decision whether existing records are copied or linked.
 		return links.NoteUnread(t, system, item)
+	}
+	if err := noteEditTimes(t, e, item); err != nil {
+		return err
 	}
 	cause := model.CauseOther
 	if item.Record != nil {

@@ -58,6 +58,9 @@ related:
     fields:
       id: {type: number, required: true, column: {name: id, type: integer}}
       rating: {type: number, exact: true, column: {name: rating, type: integer, default: "0"}}
+  product:
+    primary_key: [id]
+    fields: {id: {type: number, required: true}, price: {type: number}, name: {type: text}, updated_at: {type: number}, due_at: {type: number}}
   tag:
     key: [name]
     fields: {name: {type: text, required: true}}

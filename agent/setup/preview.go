@@ -194,7 +194,9 @@ func (pairs formerPairs) notes(hasPartner bool) []string {
 
 func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors.Record) {
 	out.Read++
-	out.Untimed = out.Untimed || record.Updated.IsZero() && !b.Manual() && len(out.Sends) > 0
+	// A row that is left out has no shadow. Its delete could not be sent, and the other table's edit of it would be a collision.
+	mustLoad := record.Updated.IsZero() || b.HasPrimaryKey() && len(out.Receives) > 0
+	out.Untimed = out.Untimed || mustLoad && !b.Manual() && len(out.Sends) > 0
 	mapped := b.Checks().PreviewRecord(record, nil)
 	if !mapped.Matches || mapped.Restricted || b.Manual() || len(out.Sends) == 0 {
 		return

@@ -167,7 +167,7 @@ func checkTimed(previews []*adminv1.SetupPreview) error {
 			return adminrpc.Unavailablef(codeSystem, "nothing was started, because %s", p.ReadError)
 		}
 		if p.Untimed {
-			return adminrpc.Refusedf(codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", p.System).
+			return adminrpc.Refusedf(codeUntimed, "the existing records of %s cannot be left out, because it does not report when a record was changed, or is a table that syncs both ways; nothing was started", p.System).
 				WithHint("share the existing records too, or add a condition to the rules")
 		}
 	}

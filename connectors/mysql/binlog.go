@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -29,6 +30,8 @@ type binlogTable struct {
 	signal chan struct{} // wakes Watch
 	drops  dropSearch
 	replay replay
+	// following is subscription, for the reads that run beside a listing.
+	following atomic.Pointer[subscription]
 
 	mu           sync.Mutex // held during Changes
 	subscription *subscription
@@ -268,6 +271,7 @@ func (t *binlogTable) subscribe(ctx context.Context, l *sqltable.Layout, at posi
 	d := newDecoder(l, t.cascades)
 	d.owner = t.Owner
 	t.subscription = t.conn.binlog.feed.Subscribe(d, at, t.notify)
+	t.following.Store(t.subscription)
 	return nil
 }
 
@@ -326,6 +330,9 @@ func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from posi
 	}
 	if logged, next, more, err = t.subscription.Next(ctx, end, limit); err != nil {
 		return nil, next, false, err
+	}
+	if len(logged) > 0 {
+		t.subscription.CatchUp(ctx, end)
 	}
 	if origin := t.conn.binlog.origin(from.File); origin != "" && from.Origin != "" && origin != from.Origin {
 		return nil, next, false, sqlkit.ErrRestored("the binary log was reset, or the server was replaced")

@@ -104,9 +104,7 @@ func (dl dialect) Describe(ctx context.Context, s sqltable.Session, table string
 	}
 	for _, r := range rows {
 		t := columnType(r)
-		zone, err := dl.zone.For(t, func() (sqlkit.ServerZone, error) {
-			return sqlkit.ServerZoneOf(s.Query(ctx, zoneSQL, sqlkit.ProbeJanuary, sqlkit.ProbeJanuary, sqlkit.ProbeJuly, sqlkit.ProbeJuly))
-		})
+		zone, err := dl.zoneFor(ctx, s, t)
 		if err != nil {
 			return nil, err
 		}
@@ -116,6 +114,9 @@ func (dl dialect) Describe(ctx context.Context, s sqltable.Session, table string
 		}
 		d.Add(c)
 		d.Details[c.Name] = detail
+	}
+	if err := dl.setWriteZone(ctx, s, d); err != nil {
+		return nil, err
 	}
 	if err := markJSON(ctx, s, d); err != nil {
 		return nil, err

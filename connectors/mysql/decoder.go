@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqltable"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // change is the change of a row in the binary log.
@@ -28,6 +29,8 @@ type change struct {
 	row, record sqltable.Row
 	deleted     bool
 	at          time.Time
+	// image is nil for a delete, and for the row of a child table.
+	image *sqlkit.Image
 	// gap is set in place of the other fields if the log does not identify the changed rows. It holds the reason.
 	gap string
 	// cascade is set in place of the other fields if the change may have started the action of a foreign key.
@@ -40,6 +43,7 @@ type loggedTable struct {
 	// recordKey has the columns that hold the key of a row's record.
 	recordKey []*sqlkit.Column
 	child     bool
+	names     []string // of Columns
 	// mention matches the table's name in a statement.
 	mention *regexp.Regexp
 }
@@ -55,6 +59,7 @@ func newDecoder(l *sqltable.Layout, c *cascades) *decoder {
 	d := &decoder{cascades: c}
 	for i, member := range l.Family() {
 		t := &loggedTable{Layout: member, recordKey: l.Key, child: i > 0, mention: wordPattern(member.Table)}
+		t.names = lists.Map(member.Columns, func(c *sqlkit.Column) string { return c.Name })
 		if t.child {
 			t.recordKey = []*sqlkit.Column{l.Children[i-1].Parent}
 		}
@@ -100,11 +105,11 @@ func isUpdate(e *replication.RowsEvent) bool {
 }
 
 // decode returns the changes in an event.
-func (d *decoder) decode(e *replication.BinlogEvent) (changes []change) {
+func (d *decoder) decode(e *replication.BinlogEvent, clock *transactionClock) (changes []change) {
 	switch event := e.Event.(type) {
 	case *replication.TransactionPayloadEvent:
 		for _, inner := range event.Events {
-			changes = append(changes, d.decode(inner)...)
+			changes = append(changes, d.decode(inner, clock)...)
 		}
 	case *replication.QueryEvent:
 		for _, t := range d.tables {
@@ -120,7 +125,7 @@ func (d *decoder) decode(e *replication.BinlogEvent) (changes []change) {
 	case *replication.RowsEvent:
 		for _, t := range d.tables {
 			if t.is(event.Table) {
-				changes = append(changes, t.rowChanges(event, time.Unix(int64(e.Header.Timestamp), 0).UTC())...)
+				changes = append(changes, t.rowChanges(event, time.Unix(int64(e.Header.Timestamp), 0).UTC(), clock.timeOf(e))...)
 			}
 		}
 		if e := d.cascadeOf(event); e != 0 {
@@ -169,7 +174,7 @@ func isNamedIn(e *replication.QueryEvent, database string, table *regexp.Regexp)
 }
 
 // rowChanges returns the changes in a rows event. An update of the key deletes the old key.
-func (t *loggedTable) rowChanges(e *replication.RowsEvent, at time.Time) (changes []change) {
+func (t *loggedTable) rowChanges(e *replication.RowsEvent, at time.Time, when eventTime) (changes []change) {
 	update := isUpdate(e)
 	for i := range e.Rows {
 		row, rowOK := t.logTexts(e, i, t.Key)
@@ -183,6 +188,9 @@ func (t *loggedTable) rowChanges(e *replication.RowsEvent, at time.Time) (change
 		// The rows of an update alternate between the old and the new image.
 		old := e.Type() == replication.EnumRowsEventTypeDelete || update && i%2 == 0
 		c := change{table: t, row: row, record: record, deleted: old && !t.child, at: at}
+		if !old && !t.child {
+			c.image = t.imageOf(e, i, record, when)
+		}
 		if last := len(changes) - 1; update && !old && last >= 0 && slices.EqualFunc(changes[last].record, record, bytes.Equal) {
 			changes = changes[:last]
 		}
@@ -224,6 +232,9 @@ func logText(c *sqlkit.Column, v any) []byte {
 			return strconv.AppendUint(nil, uint64(n.Int())&(math.MaxUint64>>(64-bits)), 10) //nolint:gosec // reinterprets the bits
 		}
 		return fmt.Append(nil, v)
+	}
+	if c.Kind != sqlkit.Bytes {
+		return text
 	}
 	var size int
 	if _, err := fmt.Sscanf(c.Type, "binary(%d)", &size); err == nil && len(text) < size { // the log omits the padding

@@ -2,7 +2,7 @@
 // records.
 //
 // Changes come from the binary log or from polling. In both modes records are read from the table; the
-// binary log supplies only their keys.
+// binary log supplies only their keys, and the times of edits.
 //
 // Rare cases and quirks:
 //   - MySQL returns the elements of a set in the order of the column's definition. Setup says so if the other
@@ -13,6 +13,7 @@
 //     semisynchronous replica.
 //   - The default collation lets "us" refer to "US", which PostgreSQL refuses.
 //   - For the time zone SYSTEM, the connector takes a zone with the same offsets in January and July.
+//   - MariaDB accepts no offset above +13:00, so in such a zone the defaults of Entente's writes are in UTC.
 //   - A key's text may have 2,800 bytes.
 //
 // Within connectors, it may import connectors and kit/...
@@ -160,7 +161,9 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	if c.options.Mode == ModePoll {
 		return t, nil
 	}
-	return &binlogTable{Table: t, conn: c, signal: make(chan struct{}, 1)}, nil
+	logged := &binlogTable{Table: t, conn: c, signal: make(chan struct{}, 1)}
+	t.Images = logged.images
+	return logged, nil
 }
 
 // Close implements connectors.Connection.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
@@ -60,6 +61,7 @@ type binlog struct {
 	feed    *sqlkit.Feed[position, *decoder, change]
 	origins sync.Map // position.Origin by file, for the files that the current stream has reached
 	probing sync.Mutex
+	clock   atomic.Pointer[serverClock] // set before the first stream
 }
 
 // stream reads the binary log as a replica does. See
@@ -69,11 +71,15 @@ type stream struct {
 	events     *replication.BinlogStreamer
 	disconnect context.CancelFunc // closes the syncer's socket, and makes its later dials fail
 	position   position
+	clock      transactionClock
 }
 
 // Read implements sqlkit.Log.
 func (b *binlog) Read(ctx context.Context, out *feedStream) error {
 	b.origins.Clear()
+	if err := b.conn.measureClock(ctx, &b.clock); err != nil {
+		return err
+	}
 	s, err := b.conn.openStream(ctx, out.Tables, out.From)
 	if err != nil {
 		return err
@@ -87,6 +93,8 @@ func (b *binlog) Read(ctx context.Context, out *feedStream) error {
 		if err != nil {
 			return err
 		}
+		s.clock.ahead = b.clock.Load().ahead
+		s.clock.observe(e)
 		if err := s.dispatch(ctx, out, e); err != nil {
 			return err
 		}
@@ -102,6 +110,9 @@ func (b *binlog) Read(ctx context.Context, out *feedStream) error {
 // Check implements sqlkit.Log. The log shows a change of a definition, unless a dump has turned it off to replace the table.
 func (b *binlog) Check(ctx context.Context, tables []*decoder) (end position, states []string, err error) {
 	if end, err = b.conn.logEnd(ctx, tables[0].tables[0].Layout); err != nil {
+		return end, nil, err
+	}
+	if err := b.conn.measureClock(ctx, &b.clock); err != nil {
 		return end, nil, err
 	}
 	rows, err := b.conn.Query(ctx, "SELECT TABLE_NAME, CREATE_TIME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()")
@@ -248,7 +259,7 @@ func (s *stream) dispatch(ctx context.Context, out *feedStream, e *replication.B
 	s.position.Event++
 	for i, d := range out.Tables {
 		at := s.position
-		for _, c := range d.decode(e) {
+		for _, c := range d.decode(e, &s.clock) {
 			at.N++
 			if err := out.Add(ctx, i, at, c); err != nil {
 				return err

@@ -39,7 +39,7 @@ func (l *layout) recordKey(oid uint32) []*sqlkit.Column {
 func (tx *transaction) SelectChildren(ctx context.Context, child int, parents []connectors.Key, _ bool) ([]*connectors.Record, string, error) {
 	c, l := tx.layout.Children[child], tx.layout.children[child]
 	keys, args := tx.layout.keyRows(parents)
-	rows, err := tx.table.children[child].selectRows(ctx, tx.session, l, connectors.Selection{}, c.Parent.Quoted+" IN ("+keys+") ORDER BY "+c.OrderList(), args)
+	rows, err := tx.table.children[child].selectRows(ctx, tx.session, l, connectors.Selection{}, c.Parent.Quoted+" IN ("+keys+") ORDER BY "+c.OrderList(), args, nil)
 	if err != nil {
 		return nil, "", err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // position is a place in the WAL. It follows all transactions whose commit record starts before LSN, and the first
@@ -27,6 +28,8 @@ func (p position) Before(q position) bool { return p.LSN < q.LSN || p.LSN == q.L
 type change struct {
 	sqlkit.Change
 	xid uint32
+	// image is nil for a delete, and for the row of a child table.
+	image *sqlkit.Image
 	// gap is set in place of Key if the WAL does not identify the changed rows. It holds the
 	// reason.
 	gap string
@@ -55,6 +58,7 @@ type target struct {
 	// keyIndexes locates the columns with the record's key in a tuple. It is nil if the replica identity does
 	// not cover them.
 	keyIndexes []int
+	columns    []string // of a tuple
 }
 
 // decoder turns pgoutput messages into the changes of tables and their child tables. See
@@ -132,9 +136,10 @@ func (d *decoder) decode(data []byte) (changes []decoded, err error) {
 // define sets the targets of a relation.
 func (d *decoder) define(m *pglogrepl.RelationMessage) {
 	var targets []target
+	columns := lists.Map(m.Columns, func(c *pglogrepl.RelationMessageColumn) string { return c.Name })
 	for i, t := range d.tables {
 		if key := t.layout.recordKey(m.RelationID); key != nil {
-			targets = append(targets, target{i, keyIndexes(key, m)})
+			targets = append(targets, target{i, keyIndexes(key, m), columns})
 			t.redefined()
 		}
 	}
@@ -142,7 +147,7 @@ func (d *decoder) define(m *pglogrepl.RelationMessage) {
 }
 
 // decodeRow decodes the body of an Insert, Update or Delete message. pglogrepl would copy every column,
-// although only the key is needed.
+// although only the key and a digest of each value are needed.
 func (d *decoder) decodeRow(kind pglogrepl.MessageType, data []byte) {
 	relation, data := binary.BigEndian.Uint32(data), data[4:]
 	var before, after tuple
@@ -204,6 +209,9 @@ func (d *decoder) addRow(to target, relation uint32, before, after tuple) {
 	}
 	if after != nil {
 		d.add(to.table, d.position.N, change{Change: sqlkit.Change{Key: newKey, Child: child}})
+		if !child {
+			d.changes[len(d.changes)-1].image = d.imageOf(newKey, to.columns, after)
+		}
 	}
 }
 

@@ -20,7 +20,7 @@ const maxEchoes = 40 * sqlkit.BatchSize
 // than a page between two listings. These would otherwise fall behind, along with the users' edits, until maxEchoes is reached.
 const pagesAhead = 4
 
-// logicalTable finds changes by logical replication. The WAL supplies only keys.
+// logicalTable finds changes by logical replication. The WAL supplies only keys and the times of edits.
 type logicalTable struct {
 	*table
 	object string        // ObjectConfig.Name
@@ -219,7 +219,11 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at *logic
 	if gap == 0 {
 		return page, sqlkit.ErrRewritten(logged[0].Change.gap)
 	}
-	page.Items, err = t.items(ctx, q, t.echoes.remove(logged))
+	changes := t.echoes.remove(logged)
+	if len(changes) > 0 {
+		t.subscription.CatchUp(ctx, position{LSN: now.flushed})
+	}
+	page.Items, err = t.items(ctx, q, changes)
 	if page.More, at.position = more, next; !more && next.LSN >= now.flushed {
 		at.Horizon = now.xmin
 	}
@@ -293,6 +297,7 @@ func (t *logicalTable) subscribe(ctx context.Context, at *logicalPosition, sel c
 		return err
 	}
 	t.subscription = slot.feed.Subscribe(decodedTable{l, t.Owner, t.Layouts.Invalidate, &t.times, at.position}, at.position, t.notify)
+	t.following.Store(t.subscription)
 	return nil
 }
 

@@ -64,7 +64,11 @@ func (l *layout) keyRows(keys []connectors.Key) (sql string, args []string) {
 
 func (tx *transaction) selectKeys(ctx context.Context, keys []connectors.Key, sel connectors.Selection) ([]*connectors.Record, error) {
 	sql, args := tx.layout.keyRows(keys)
-	return tx.table.selectRows(ctx, tx.session, tx.layout, sel, "("+tx.layout.KeyList()+") IN ("+sql+")", args)
+	var dated []connectors.Key
+	if tx.mode == sqlkit.ReadOnly {
+		dated = keys
+	}
+	return tx.table.selectRows(ctx, tx.session, tx.layout, sel, "("+tx.layout.KeyList()+") IN ("+sql+")", args, dated)
 }
 
 func (tx *transaction) SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) ([]*connectors.Record, bool, error) {
@@ -73,12 +77,13 @@ func (tx *transaction) SelectAfter(ctx context.Context, after connectors.Key, co
 	if after != "" {
 		condition += " AND (" + l.KeyList() + ") > (" + l.keyParams() + ")"
 	}
-	list, err := tx.table.selectRows(ctx, tx.session, l, sel, condition+" ORDER BY "+l.KeyList()+" LIMIT "+strconv.Itoa(limit), parts)
+	list, err := tx.table.selectRows(ctx, tx.session, l, sel, condition+" ORDER BY "+l.KeyList()+" LIMIT "+strconv.Itoa(limit), parts, nil)
 	return list, len(list) == limit, err
 }
 
-// selectRows returns the rows in scope that match a condition, which may be followed by ORDER BY and LIMIT.
-func (t *table) selectRows(ctx context.Context, s session, l *layout, sel connectors.Selection, condition string, args []string) ([]*connectors.Record, error) {
+// selectRows returns the rows in scope that match a condition, which may be followed by ORDER BY and LIMIT. The rows with
+// the keys in dated get connectors.Record.Edits.
+func (t *table) selectRows(ctx context.Context, s session, l *layout, sel connectors.Selection, condition string, args []string, dated []connectors.Key) ([]*connectors.Record, error) {
 	columns := l.Selected(sel)
 	outputs := []string{
 		"xmin", "NULL", `pg_relation_filenode(tableoid) AS "?column?"`,
@@ -95,6 +100,7 @@ func (t *table) selectRows(ctx context.Context, s session, l *layout, sel connec
 	}
 	sql := fmt.Sprintf("SELECT %s FROM %s WHERE %s AND %s", strings.Join(outputs, ", "), l.from, t.filter, condition)
 	var list []*connectors.Record
+	var images sqlkit.Images
 	builder := recordBuilder{table: t, layout: l, columns: columns, sel: sel}
 	err := s.forEach(ctx, sql, args, func(r row) error {
 		if string(r[3]) != l.lastNumber {
@@ -103,7 +109,12 @@ func (t *table) selectRows(ctx context.Context, s session, l *layout, sel connec
 		if err := builder.setVersion(r[0], r[2], r[1]); err != nil {
 			return err
 		}
-		list = append(list, builder.build(keyIn(r, 4, len(l.Key)), r[4+len(l.Key):]))
+		if list == nil && dated != nil { // as late as possible, so that the stream has what the query sees
+			images = t.images(dated)
+		}
+		record := builder.build(keyIn(r, 4, len(l.Key)), r[4+len(l.Key):])
+		record.Edits = images.Edits(record.Key, columns, r[4+len(l.Key):], sel)
+		list = append(list, record)
 		return nil
 	})
 	if err == nil && len(list) == 0 {

@@ -26,6 +26,8 @@ type table struct {
 	field    string // of a child table; otherwise ""
 
 	saved atomic.Pointer[savedIdentity]
+	// following is logicalTable.subscription, for the reads that run beside a listing. It is nil in ModePoll.
+	following atomic.Pointer[subscription]
 }
 
 func newTable(c *connection, name string, scope Scope) *table {

@@ -99,6 +99,12 @@ func (e *erasure) unlink(t *txn.Txn, system string) error {
 	if err != nil {
 		return err
 	}
+	// A record that was deleted here must stay away in the next sync, if another system has kept it.
+	if sh.State().IsDetached() && isExpiry(t, e.tombstones) {
+		if err := pactrows.PutFormerKey(t.Tx, system, sh, shadow.Former{Record: id, State: shadow.FormerPaused, EndedMillis: t.Now}); err != nil {
+			return err
+		}
+	}
 	if err := localfeed.DeleteShadow(t.Tx, system, id); err != nil {
 		return err
 	}

@@ -95,6 +95,9 @@ func createIfReady(p *CreateInput, absent *plan.Intent) {
 	if deferOrDecline(p, &life) {
 		return
 	}
+	if holdIfDeletedUnshared(p, life.Op.ID()) {
+		return
+	}
 	if holdIfDeletedBetween(p, life.Op.ID()) || holdIfCopyMayExist(p, life.Op.ID()) || mergeWithSameRecord(p, life.Op.ID()) {
 		return
 	}

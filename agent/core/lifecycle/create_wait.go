@@ -61,7 +61,10 @@ func awaitAdoption(p *CreateInput) bool {
 // record is held. A table is filled again without a hold if it never sends deletes, or if it has none of its former rows.
 func holdIfDeletedBetween(p *CreateInput, life crdt.OpID) bool {
 	s := p.Shared
-	if s.Former == shadow.FormerNone || s.HasKey && (p.Sys.KeepsDeletes || !p.State.HasFormerRows) {
+	hadLink := s.Former != shadow.FormerNone && (!s.HasKey || !p.Sys.KeepsDeletes && p.State.HasFormerRows)
+	// The earlier sync has seen the delete of the record with this natural key, or the system still has others that it had linked.
+	hadKey := s.FormerOfKey == shadow.FormerPaused || s.FormerOfKey == shadow.FormerSynced && p.State.HasFormerRows
+	if !hadLink && (!hadKey || p.Sys.RestoresDeletes) {
 		return false
 	}
 	return p.HoldUnlessApproved(model.Hold{

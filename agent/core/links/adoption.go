@@ -340,8 +340,10 @@ func loadFormerRow(t *txn.Txn, rc *plan.Context, life *crdt.Register, facts *pla
 	}
 	facts.FormerKey = rowKey(rc.Sys.Binding, rc.Pact, values)
 	f, err := storedFormer(t, rc.System, facts.FormerKey)
-	facts.Former = f.State
-	return err
+	if facts.Former = f.State; err != nil || rc.Pact.PrimaryKey {
+		return err
+	}
+	return loadFormerKey(t, rc, life, values, facts)
 }
 
 // FinishAdoption indexes a newly linked follower under the record that it follows. A follower is a further ticket that only

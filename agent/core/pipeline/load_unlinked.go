@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -242,10 +243,31 @@ func loadShared(r *run, p *stages.Planners) *plan.SharedFacts {
 	}
 	shared.Placement, shared.ImpliedKey = get(record.Place(t, r.System, r.ID))(r), get(links.ImpliedKey(t, r.System, r.ID))(r)
 	r.check(links.LoadAdoptable(t, rc, &life, shared))
+	if lifecycle.LeavesOutOldRows(r.Env, rc) {
+		loadDeletedUnshared(r, shared)
+	}
 	r.check(links.LoadSame(t, rc, r.ID, shared))
 	r.check(links.LoadExisting(t, rc, &life, shared))
 	shared.ForeignKey, shared.Reference = get(links.MissingKeyTarget(t, rc, r.ID, false))(r), get(refs.MissingTarget(t, r.System, r.ID))(r)
 	r.check(refs.LoadTargets(t, p.Fields, nil))
 	loadInputs(r, r.ID)
 	return shared
+}
+
+// loadDeletedUnshared sets shared.DeletedUnshared.
+func loadDeletedUnshared(r *run, shared *plan.SharedFacts) {
+	key := get(links.RowKeyOf(r.t, r.Context, r.ID))(r)
+	if key == "" {
+		return
+	}
+	loadErasedAs(r, key)
+	local := r.DeriveRecordID(r.System, key, r.ErasedAs[key])
+	loadHolds(r, local)
+	// The shared record may have taken over the row's hold, and a retry of that hold is no approval.
+	isHeld := r.HoldCode(local) == model.CodeDeletedHere || r.HoldCode(r.ID) == model.CodeDeletedHere ||
+		r.Record(r.ID).Holds.Decision("").Code == model.CodeDeletedHere
+	// The delete may be listed, but not read yet. With a rival, it is the delete of the rival's row.
+	if isHeld || len(shared.Rivals) == 0 && get(waits.HasTombstone(r.t, r.System, key))(r) {
+		shared.DeletedUnshared = key
+	}
 }

@@ -91,7 +91,7 @@ func captureValue(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 		continueRevert(p, f, observed)
 		return
 	}
-	if debounceEdit(p, f, observed) {
+	if debounceEdit(p, f, observed) || awaitLog(p, f, observed) {
 		return
 	}
 	captureChange(p, f, observed)
@@ -466,6 +466,9 @@ func outgoingValue(p *FieldPlanner, f crdt.Field, local model.Tuple) (value.Valu
 // editTimeOf returns when the observed values of f were set. Changes to other fields during the
 // debounce time do not make them newer.
 func editTimeOf(p *FieldPlanner, f crdt.Field, observed model.Tuple) EditTime {
+	if d, ok := datingOf(p, f); ok {
+		return d.editTime(f, observed)
+	}
 	rec, before := p.Rec, p.Shadow.Updated
 	if d := p.Shadow.Field(f).Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == observed.Digest() {
 		then := *rec

@@ -82,6 +82,8 @@ func applyConflictPolicy(p *FieldPlanner, c *Conflict) {
 	}
 	defended, sh := defendedEdit(p, f), p.Shadow.Fields.Get(f)
 	isDefended, restates := defended.Op == c.Loser.ID(), !defended.Restates.Pred.IsZero()
+	field, known := p.Pact.Field(f)
+	newestWins := known && NewestWins(field)
 	switch h, _ := fieldHold(p, f); {
 	case mine.Equal(theirs), isDefended && restates && defended.seenByWinner(c, cur):
 		// Nothing is lost: the values are equal, or the losing op only repeated a version that the winner had seen.
@@ -104,6 +106,10 @@ func applyConflictPolicy(p *FieldPlanner, c *Conflict) {
 		restateWinner(p, c, defended)
 	case isConcurrentCreate(p, &c.Loser, &cur.Op):
 		resolveConcurrentCreate(p, c, mine, theirs)
+	case newestWins:
+		if !keepLaterChangeTime(p, field, c, cur) && (!isDefended || !restates) {
+			askIfUnordered(p, c, cur)
+		}
 	case isDefended && !restates:
 		defendEdit(p, c, defended, cur)
 	}
@@ -344,6 +350,11 @@ func undecidedEdit(p *FieldPlanner, f crdt.Field, r *Register) *outbox.Entry {
 		return nil
 	}
 	edit, defended := editAtRisk(p, f, r)
+	if !defended {
+		if e := awaitedForOrder(p, f, r); e != nil {
+			return e
+		}
+	}
 	e := pendingEntry(p, edit)
 	if e == nil || !e.Acked {
 		return e

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -21,7 +20,7 @@ func debounceEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	// The wait starts at the first read of these values. It starts over if they have changed again, or if the clock has gone
 	// back.
 	if d := sh.Debounce; d == nil || d.Digest != observed.Digest() || d.SeenMillis > p.Now {
-		sh.Debounce = &shadow.Debounce{Digest: observed.Digest(), SeenMillis: p.Now, BeforeMillis: p.Shadow.Updated, UpdatedMillis: model.Millis(p.Rec.Updated)}
+		sh.Debounce = newDebounce(p, f, observed)
 		setShadow(p, f, sh)
 	}
 	// If the system shows that the edit was made before that read, the wait counts from the edit.

@@ -34,6 +34,11 @@ type SharedFacts struct {
 	Former shadow.FormerState
 	// FormerKey is the local key of that link. It is set only for a row.
 	FormerKey connectors.Key
+	// FormerOfKey is like Former, for the local record that had this record's natural key. It is FormerNone if this record was
+	// created after that sync had ended.
+	FormerOfKey shadow.FormerState
+	// DeletedUnshared is the local key of a row with this primary key that was deleted here before it was ever shared, or "".
+	DeletedUnshared connectors.Key
 	// Adoptable lists the local records that were copies of this record in an earlier sync, and wait to be linked again.
 	Adoptable []shadow.Unlinked
 	// LostCopy is the key of a local record that may be the copy, or "". The agent created that record before a restore, has not found

@@ -73,8 +73,9 @@ func listOutdated(p *FieldPlanner) (outdated []crdt.Field) {
 			continue
 		}
 		size += len(sh.Observed) + want.Op.EnvelopeBytes()
-		// A read is needed if the shadow has no values, or if a local edit is waiting until it stops changing (a debounce).
-		if sh.Observed == "" || sh.Debounce != nil || size > maxFromShadowBytes || !isSelfContained(p, f) {
+		// A read is needed if the shadow has no values, or if a local edit is waiting until it stops changing (a debounce). An
+		// edit that has lost a conflict may have to be held.
+		if sh.Observed == "" || sh.Debounce != nil || hasLostVersion(p, f) || size > maxFromShadowBytes || !isSelfContained(p, f) {
 			return nil
 		}
 		outdated = append(outdated, f)

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -148,9 +147,7 @@ func stopIfRowLoops(p *FieldPlanner, f crdt.Field, observed model.Tuple) (stoppe
 		// op gets its original time.
 		p.pass.unsettled.Debounced = append(p.pass.unsettled.Debounced, f)
 		if d := p.Shadow.Field(f).Debounce; !model.IsCounter(p.Pact, f) && (d == nil || d.Digest != observed.Digest()) {
-			editField(p, f).Debounce = &shadow.Debounce{
-				Digest: observed.Digest(), SeenMillis: p.Now, BeforeMillis: p.Shadow.Updated, UpdatedMillis: model.Millis(p.Rec.Updated),
-			}
+			editField(p, f).Debounce = newDebounce(p, f, observed)
 		}
 	case loopHold:
 		holdLocalEdit(p, f, model.BrakeSyncLoop.Code(), fmt.Sprintf(

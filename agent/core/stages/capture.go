@@ -48,6 +48,7 @@ func Capture(p *CaptureInput) (out Captured) {
 	case p.Confirmed.Mode == Paused:
 		captureWithdrawals(p.Planners)
 	case awaitNewTarget(p.Planner, p.ID, p.NewTarget):
+		plan.KeepEditTimes(p.Fields)
 		saveShadowDigest(p.Planners, p.Confirmed.shadowDigest)
 	default:
 		out = captureEdits(p.Planners, p.Confirmed.replaced)
@@ -70,6 +71,7 @@ func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
 	}
 	out.unsettled = plan.Capture(p.Fields, open, replaced)
 	plan.DiscardSkippedEdits(p.Fields, open)
+	plan.KeepEditTimes(p.Fields)
 	out.duplicates = entries.Capture(p.Entries, open)
 	// The record is marked as shared again only after its edits. Otherwise a new copy could get a value that a user replaced
 	// while the record was not shared.
@@ -80,6 +82,9 @@ func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
 	// The next read is compared with these values. The revision shows whether the record has changed, and the history mark (the ID
 	// of the newest history entry) shows which entries are new. The two times reveal a reused key or a restored system.
 	sh.Revision, sh.HistoryID = plan.ReliableRevision(p.Planner), plan.LastMark(p.Rec.History)
+	if p.Sys.Capabilities.Log && len(out.unsettled.Debounced) > 0 {
+		sh.Revision = "" // the listing of this revision may still bring the time of a delayed edit
+	}
 	sh.Created, sh.Updated = model.Millis(p.Rec.Created), model.Millis(p.Rec.Updated)
 	// The present generation ends any rebuilding of the shadow. Partial notes that this read lacked a field that was synced
 	// before.

@@ -152,6 +152,7 @@ func isCandidate(p *IdentifyInput) bool {
 	if lifecycle.CloseRestrictedUnlinked(p.Planner); lifecycle.HandleKnownDuplicate(p.Fields, p.Local.Duplicate) {
 		return false
 	}
+	lifecycle.ReportUnsharedDelete(p.Planner)
 	if archived := (plan.Admission{Verdict: plan.Archived}); p.Rec.Deleted {
 		if lifecycle.ReportMatch(p.Planner, p.LocalID(), archived); !lifecycle.IsForgottenCreate(p.Planner) {
 			refuse(p, archived, p.Sys.Capabilities.Archives)

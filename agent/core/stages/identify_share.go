@@ -113,9 +113,11 @@ func share(p *IdentifyInput) {
 		key, number := plan.NumberOf(p.Planner)
 		p.Do(plan.EmitAfter{Op: plan.PolledOp(key, number)})
 	}
-	p.Do(plan.EmitAfter{Op: &plan.Op{
-		Key: p.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), Ahead: p.ClockAhead, When: plan.EditTime{At: p.Rec.Created, Class: crdt.EvidenceHistory},
-	}})
+	created := plan.EditTime{At: p.Rec.Created, Class: crdt.EvidenceHistory}
+	if p.Rec.Created.IsZero() && !p.Pact.PrimaryKey { // a later sync must not take the record for one that was entered again
+		created.Class = crdt.EvidencePoll
+	}
+	p.Do(plan.EmitAfter{Op: &plan.Op{Key: p.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), Ahead: p.ClockAhead, When: created}})
 	reportShared(p.Planner)
 }
 

@@ -3,6 +3,7 @@ package localfeed
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -54,4 +55,25 @@ func SetKeyFields(tx store.Tx, pact crdt.Pact, fields []crdt.Field) (changed boo
 		return false, nil
 	}
 	return true, row.Put(tx, &agentv1.KeyFields{Fields: names})
+}
+
+// NaturalKeyFields returns the fields of a record type's natural key, from what [SetKeyFields] has stored. It returns nil for a
+// primary key. A related type without a key gets the fields of the pact's first type.
+func NaturalKeyFields(tx store.Tx, pact crdt.Pact, record crdt.Type) ([]crdt.Field, error) {
+	row, err := table.KeyFields.At(string(pact)).Load(tx)
+	if err != nil || slices.Contains(row.Fields, "~"+string(record)) {
+		return nil, err
+	}
+	var first, related []crdt.Field
+	for _, name := range row.Fields {
+		if field, ok := strings.CutPrefix(name, string(record)+"."); ok {
+			related = append(related, crdt.Field(field))
+		} else if !strings.ContainsAny(name, ".~") {
+			first = append(first, crdt.Field(name))
+		}
+	}
+	if related != nil {
+		return related, nil
+	}
+	return first, nil
 }

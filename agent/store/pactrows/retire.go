@@ -146,6 +146,9 @@ func (r *retirement) keepLink(tx store.Tx, key connectors.Key, systemsOf map[uin
 	if err := r.addEntries(tx, sh.ID, &f); err != nil {
 		return err
 	}
+	if err := PutFormerKey(tx, r.system, sh, f); err != nil {
+		return err
+	}
 	return PutFormer(tx, r.system, key, f)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value/literal"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -48,6 +49,18 @@ func (l Lineage) ByKey(key connectors.Key) table.Row[Former] {
 func (l Lineage) hash(key connectors.Key) string {
 	sum := sha256.Sum256([]byte(string(l) + string(key)))
 	return string(sum[:16])
+}
+
+// ByNaturalKey returns the row of the former link of the record whose natural key has the given local values. Case is ignored, as
+// systems do in an e-mail address. ok is false if all values are empty.
+func (l Lineage) ByNaturalKey(values []Local) (_ table.Row[Former], ok bool) {
+	var texts []string
+	for _, local := range values {
+		if text, _ := literal.Format(local.Value); !local.Value.IsNull() && text != "" {
+			texts = append(texts, strings.ToLower(strings.TrimSpace(text)))
+		}
+	}
+	return formerLinks.At(string(l), "n"+l.hash(connectors.JoinKey(texts))), len(texts) > 0
 }
 
 // ByRecord returns the row of a shared record's former link.

@@ -33,7 +33,7 @@ type Field struct {
 	// is no such pair.
 	EchoWritten, EchoObserved string
 	Transition                *Transition // nil if no transition path is in progress
-	Debounce                  *Debounce   // nil if no edit is being debounced
+	Debounce                  *Debounce   // nil if no edit is waiting
 	Person                    PersonState
 	// PartnerHasOwn means that the system did not know the last person that it received, so that
 	// its users have not seen that person. Local edits do not reset it.
@@ -99,7 +99,8 @@ type Transition struct {
 	Via value.Value
 }
 
-// Debounce is a local edit that has not yet been stable for the debounce time.
+// Debounce is a local edit that has not yet been stable for the debounce time. It also keeps the time of any other unsent edit
+// in a record without a history.
 type Debounce struct {
 	Digest     string // digest of the local values
 	SeenMillis int64  // when they were first read, on the agent's clock

@@ -197,6 +197,7 @@ type Stream[P LogPosition[P], T, C any] struct {
 	unannounced []*Subscription[P, T, C]
 	prompt      func() // nil until Connected
 	sent        P
+	stalled     bool      // Add waits for room
 	end         P         // of the log, at the last check
 	checkedAt   time.Time // when that check began; zero if it failed
 }
@@ -257,6 +258,9 @@ func (s *Stream[P, T, C]) Add(ctx context.Context, table int, at P, change C) er
 	if len(m.changes) < maxBuffered {
 		return nil // without reading the clock
 	}
+	s.stalled = true
+	defer func() { s.stalled = false }()
+	s.feed.broadcast()
 	for deadline := time.Now().Add(maxStall); m.stream == s && len(m.changes) >= maxBuffered; {
 		if inTime, err := s.feed.wait(ctx, deadline); err != nil {
 			return err

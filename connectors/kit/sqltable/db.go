@@ -14,6 +14,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/time/rate"
 
@@ -76,6 +77,8 @@ type Definition struct {
 	Database string
 	// Returning means that INSERT supports RETURNING.
 	Returning bool
+	// InZone, unless it is nil, makes an INSERT, UPDATE or DELETE run at the offset that the connection's zone has at the time now.
+	InZone func(statement string, now time.Time) string
 }
 
 // Detail is what a [Definition] adds to a column.

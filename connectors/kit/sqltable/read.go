@@ -16,12 +16,23 @@ import (
 )
 
 func (tx *transaction) Select(ctx context.Context, keys []connectors.Key, sel connectors.Selection) ([]*connectors.Record, error) {
-	condition, args := tx.layout.Match(tx.layout.Key, keys...)
-	list, err := tx.selectRows(ctx, tx.layout, sel, condition, args)
-	if len(list) == 0 {
+	l := tx.layout
+	condition, args := l.Match(l.Key, keys...)
+	var list []*connectors.Record
+	var images sqlkit.Images
+	err := tx.forEach(ctx, l.selectSQL(condition), args, func(r Row) bool {
+		if list == nil && tx.readOnly && tx.table.Images != nil { // as late as possible, so that the log has what the query sees
+			images = tx.table.Images(keys)
+		}
+		record := l.record(r, sel)
+		record.Edits = images.Edits(record.Key, l.Columns, r, sel)
+		list = append(list, record)
+		return true
+	})
+	if err != nil || len(list) == 0 {
 		return nil, err
 	}
-	return list, tx.checkKeySpace(ctx, tx.layout)
+	return list, tx.checkKeySpace(ctx, l)
 }
 
 func (tx *transaction) SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) (list []*connectors.Record, more bool, err error) {

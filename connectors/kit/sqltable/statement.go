@@ -33,7 +33,7 @@ func (l *Layout) writeRow(ctx context.Context, s Session, st *sqlkit.Statement, 
 		}
 		sets := make([]string, len(values))
 		for i, a := range values {
-			if sets[i] = a.Column.Quoted + " = ?"; a.Delta {
+			if sets[i] = a.Column.Quoted + " = " + l.writtenParam(a.Column, string(a.Text), "?"); a.Delta {
 				amount := "?"
 				if a.Column.Kind == sqlkit.Decimal { // MySQL would add a text as a float
 					amount = "CAST(? AS DECIMAL(65,30))"
@@ -55,7 +55,8 @@ func (l *Layout) writeRow(ctx context.Context, s Session, st *sqlkit.Statement, 
 			return "", err
 		}
 	}
-	_, err = changeRow(ctx, s, statement+" WHERE "+condition, append(args, keyArgs...))
+	condition, keyArgs = l.matchWritten(w.Key)
+	_, err = changeRow(ctx, s, l.inZone(statement+" WHERE "+condition), append(args, keyArgs...))
 	return w.Key, err
 }
 
@@ -95,9 +96,11 @@ func (l *Layout) insert(ctx context.Context, s Session, verb string, values []sq
 	statement := verb + " INTO " + l.Quoted + l.defaultValues
 	if len(values) > 0 {
 		names := sqlkit.Join(values, func(a sqlkit.Assignment) string { return a.Column.Quoted })
-		statement = fmt.Sprintf("%s INTO %s (%s) VALUES (%s)", verb, l.Quoted, names, repeat("?", ", ", len(values)))
+		params := sqlkit.Join(values, func(a sqlkit.Assignment) string { return l.writtenParam(a.Column, string(a.Text), "?") })
+		statement = fmt.Sprintf("%s INTO %s (%s) VALUES (%s)", verb, l.Quoted, names, params)
 	}
-	if wantKey && l.Returning {
+	statement = l.inZone(statement)
+	if wantKey && l.Returning && !slices.ContainsFunc(l.Key, l.isShifted) {
 		return l.queryKey(ctx, s, statement+" RETURNING "+l.outputs(l.Key), args, errSkipped())
 	}
 	result, err := changeRow(ctx, s, statement, args)

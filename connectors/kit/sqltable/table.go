@@ -32,6 +32,9 @@ type Scope struct {
 // Table is an object that finds changes by polling.
 type Table struct {
 	*sqlkit.Table[*Layout]
+	// Images, unless it is nil, returns what the database's log has about rows that are being read. Set it before the first call.
+	Images func(keys []connectors.Key) sqlkit.Images
+
 	db       *DB
 	scope    Scope
 	savedKey atomic.Pointer[[]keyColumn]

@@ -19,12 +19,14 @@ type transaction struct {
 	table  *Table
 	layout *Layout
 	lock   string // ends the queries that lock rows
+	// readOnly means that the transaction has the mode sqlkit.ReadOnly.
+	readOnly bool
 }
 
 func (e executor) Transact(ctx context.Context, l *Layout, m sqlkit.Mode, id string, f func(context.Context, sqlkit.Tx) error) error {
 	return e.db.transact(ctx, m, func(ctx context.Context, s Session) (err error) {
 		// The entry LastTransactionKey is the object's lock.
-		tx := &transaction{Session: s, table: e.Table, layout: l}
+		tx := &transaction{Session: s, table: e.Table, layout: l, readOnly: m == sqlkit.ReadOnly}
 		if id != "" {
 			err = tx.PutEntries(ctx, e.Owner, sqlkit.Entries{sqlkit.LastTransactionKey: id}, false)
 		} else if m == sqlkit.Locked || m == sqlkit.Commit {

@@ -3126,8 +3126,8 @@ type SetupPreview struct {
 	Samples []*RecordPreview `protobuf:"bytes,11,rep,name=samples,proto3" json:"samples,omitempty"`
 	// Why the system could not be read.
 	ReadError string `protobuf:"bytes,12,opt,name=read_error,json=readError,proto3" json:"read_error,omitempty"`
-	// True if the system does not report when a record was changed, so that its existing records
-	// cannot be left out.
+	// True if the system's existing records cannot be left out: it does not report when a record was changed, or it is a
+	// table with a primary key that also receives rows.
 	Untimed bool `protobuf:"varint,13,opt,name=untimed,proto3" json:"untimed,omitempty"`
 	// For a table that sends: estimates of its rows, of their values, and of the bytes in those values.
 	Rows       uint64 `protobuf:"varint,40,opt,name=rows,proto3" json:"rows,omitempty"`

@@ -151,6 +151,11 @@ type SystemState struct {
 	CommandsMillis int64 `protobuf:"varint,50,opt,name=commands_millis,json=commandsMillis" json:"commands_millis,omitempty"` // since when notes are taken for commands; 0 if they are not
 	HasFormerRows  bool  `protobuf:"varint,51,opt,name=has_former_rows,json=hasFormerRows" json:"has_former_rows,omitempty"`  // a row was read that an earlier sync had linked
 	SeeksOriginals bool  `protobuf:"varint,52,opt,name=seeks_originals,json=seeksOriginals" json:"seeks_originals,omitempty"` // another system has copies whose links were lost, and no sweep has looked for their originals here
+	// When the first page of the current listing was requested; 0 between two listings.
+	ListingBeganMillis int64 `protobuf:"varint,55,opt,name=listing_began_millis,json=listingBeganMillis" json:"listing_began_millis,omitempty"`
+	// Each edit from before this time was captured, or has its time in the shadow; 0 if that is unknown.
+	DatedMillis int64 `protobuf:"varint,56,opt,name=dated_millis,json=datedMillis" json:"dated_millis,omitempty"`
+	HasUndated  bool  `protobuf:"varint,57,opt,name=has_undated,json=hasUndated" json:"has_undated,omitempty"` // a listed record was queued without noting the times of its edits
 	// These four are only for tables.
 	Restore        *RestoreCheck `protobuf:"bytes,60,opt,name=restore" json:"restore,omitempty"`                                      // unset unless the table has just gone back in time
 	Generation     uint64        `protobuf:"varint,13,opt,name=generation" json:"generation,omitempty"`                               // of the store, once the links are restored for it
@@ -333,6 +338,27 @@ func (x *SystemState) GetHasFormerRows() bool {
 func (x *SystemState) GetSeeksOriginals() bool {
 	if x != nil {
 		return x.SeeksOriginals
+	}
+	return false
+}
+
+func (x *SystemState) GetListingBeganMillis() int64 {
+	if x != nil {
+		return x.ListingBeganMillis
+	}
+	return 0
+}
+
+func (x *SystemState) GetDatedMillis() int64 {
+	if x != nil {
+		return x.DatedMillis
+	}
+	return 0
+}
+
+func (x *SystemState) GetHasUndated() bool {
+	if x != nil {
+		return x.HasUndated
 	}
 	return false
 }
@@ -2648,7 +2674,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"superseded\x18\a \x01(\x04R\n" +
 	"superseded\x12#\n" +
-	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\x83\b\n" +
+	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\xf9\b\n" +
 	"\vSystemState\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\fR\x06cursor\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12#\n" +
@@ -2672,7 +2698,11 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x0eawaited_millis\x18\x1f \x01(\x03R\rawaitedMillis\x12'\n" +
 	"\x0fcommands_millis\x182 \x01(\x03R\x0ecommandsMillis\x12&\n" +
 	"\x0fhas_former_rows\x183 \x01(\bR\rhasFormerRows\x12'\n" +
-	"\x0fseeks_originals\x184 \x01(\bR\x0eseeksOriginals\x128\n" +
+	"\x0fseeks_originals\x184 \x01(\bR\x0eseeksOriginals\x120\n" +
+	"\x14listing_began_millis\x187 \x01(\x03R\x12listingBeganMillis\x12!\n" +
+	"\fdated_millis\x188 \x01(\x03R\vdatedMillis\x12\x1f\n" +
+	"\vhas_undated\x189 \x01(\bR\n" +
+	"hasUndated\x128\n" +
 	"\arestore\x18< \x01(\v2\x1e.entente.agent.v1.RestoreCheckR\arestore\x12\x1e\n" +
 	"\n" +
 	"generation\x18\r \x01(\x04R\n" +
