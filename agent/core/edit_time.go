@@ -25,7 +25,7 @@ func noteEditTimes(t *txn.Txn, e *event.Listed, item connectors.Item) error {
 	if err != nil || sh == nil || sh.State() != shadow.Synced {
 		return err
 	}
-	if t.SpendBytes(sh.Size()); rc.Rec == nil || t.BudgetExhausted() {
+	if rc.Rec == nil || t.Spent()+sh.Size() > plan.MaxStepBytes {
 		return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.HasUndated = true })
 	}
 	st, err := waits.LoadSystemState(t.Tx, system)
@@ -38,6 +38,7 @@ func noteEditTimes(t *txn.Txn, e *event.Listed, item connectors.Item) error {
 		sh.Fields.Edit(f).Debounce = note
 	}
 	if notes.Len() > 0 {
+		t.SpendBytes(sh.Size())
 		t.MarkShadowDirty(system, sh)
 	}
 	return nil

@@ -5,7 +5,6 @@ package data_test
 import (
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -101,14 +100,15 @@ func TestAConflictWithoutTimesAsks(t *testing.T) {
 func TestChangeTimesCauseNoConflict(t *testing.T) {
 	t.Parallel()
 	forEachPair(t, [][2]string{{mysql, mysql}}, func(t *testing.T, a, b *site) {
-		a.administer(`CREATE TABLE products (id integer PRIMARY KEY, price integer, name text, seen datetime(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6),
-				ts timestamp(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6) ON UPDATE CURRENT_TIMESTAMP(6));
-			INSERT INTO products (id, price, name) VALUES (1, 1, 'a'), (2, 1, 'b');`)
-		createSync(a, b, a.name, b.name)
-		awaitEqual(t, "first load", a.tables(), a, b)
 		for _, s := range []*site{a, b} {
+			s.exec(`CREATE TABLE products (id integer PRIMARY KEY, price integer, name text, seen datetime(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6),
+				ts timestamp(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6) ON UPDATE CURRENT_TIMESTAMP(6))`)
 			s.exec("CREATE TRIGGER touch BEFORE UPDATE ON products FOR EACH ROW IF @entente_agent IS NULL THEN SET NEW.seen = NOW(6); END IF")
 		}
+		a.exec("INSERT INTO products (id, price, name) VALUES (1, 1, 'a'), (2, 1, 'b')")
+		tables := a.tables()
+		createSync(a, b, a.name, b.name)
+		awaitEqual(t, "first load", tables, a, b)
 
 		must(t, a.agent.Stop(rig.Timeout))
 		a.exec("UPDATE products SET price = 2")
@@ -116,7 +116,7 @@ func TestChangeTimesCauseNoConflict(t *testing.T) {
 		later := b.query("SELECT ts, seen FROM products WHERE id = 1")[0]
 		a.agent.Up()
 
-		awaitEqual(t, "after the start", a.tables(), a, b)
+		awaitEqual(t, "after the start", tables, a, b)
 		a.awaitRow(fmt.Sprintf("products WHERE id = 1 AND price = 2 AND name = 'new' AND ts = '%s' AND seen = '%s'", *later[0], *later[1]))
 		a.await("verify and status", "0 ", func() string { return fmt.Sprint(a.agent.Verify().ExitCode, " ", a.warnings(), a.conflictFields()) })
 	})
@@ -180,24 +180,22 @@ func TestADeletedContactStaysAwayInTheNextSync(t *testing.T) {
 		hubspot.await("the people", want, func() string { return strings.Join(slices.Sorted(maps.Keys(people(sim))), " ") })
 	}
 	remove := func(name string) {
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodDelete, hubspot.flags[1]+"/crm/v3/objects/contacts/"+string(people(marketing)[name]), nil)
-		must(t, err)
-		req.Header.Set("Authorization", "Bearer "+hubspot.secret)
-		resp, err := http.DefaultClient.Do(req)
-		must(t, err)
-		must(t, resp.Body.Close())
+		key := people(marketing)[name]
+		marketing.Use(func(account simkit.Tracker) { must(t, account.(*hubspotsim.Account).Delete("contacts", key)) })
 	}
 	awaitHolds := func(want string) {
 		t.Helper()
 		hubspot.await("the holds", want, func() string { return fmt.Sprint(hubspot.status().Holds) })
 	}
-	create := []string{"sync", "create", "acme", "globex", "--name", "people", "--kind", "contact", "--existing", "copy"}
+	create := func(name string) {
+		hubspot.entente("sync", "create", "acme", "globex", "--name", name, "--kind", "contact", "--existing", "copy")
+	}
 
 	add(marketing, "ada")
 	add(marketing, "bo")
 	add(sales, "cy")
 	hubspot.install(salesforce)
-	hubspot.entente(create...)
+	create("people")
 	await(marketing, "ada bo cy")
 	await(sales, "ada bo cy")
 	hubspot.awaitLinked(6)
@@ -207,7 +205,7 @@ func TestADeletedContactStaysAwayInTheNextSync(t *testing.T) {
 	remove("cy")
 	add(sales, "dee")
 
-	hubspot.entente(create...)
+	create("people-again")
 	hubspot.awaitOutput(`"record.deleted_here"`, 1, "inbox", "--json")
 	awaitHolds("2")
 	await(marketing, "ada dee")
