@@ -59,12 +59,15 @@ type eventTime struct {
 // transactionClock dates the events of a stream.
 type transactionClock struct {
 	ahead time.Duration // the server's clock
+	// opened is when the stream was opened, and arrived when the current event was received.
+	opened, arrived time.Time
 	// committed is the commit time of the current transaction. It is zero in MariaDB, and if the stream began within the transaction.
 	committed time.Time
 }
 
-// observe notes the commit time with which MySQL begins each transaction.
-func (c *transactionClock) observe(e *replication.BinlogEvent) {
+// observe notes an event that has arrived now. MySQL begins each transaction with its commit time.
+func (c *transactionClock) observe(e *replication.BinlogEvent, now time.Time) {
+	c.arrived = now
 	var micros uint64
 	switch event := e.Event.(type) {
 	case *replication.GTIDEvent:
@@ -84,8 +87,13 @@ func (c *transactionClock) timeOf(e *replication.BinlogEvent) eventTime {
 	if !c.committed.IsZero() {
 		return eventTime{at: c.committed.Add(-c.ahead)}
 	}
-	const rest = time.Second - time.Millisecond
-	return eventTime{time.Unix(int64(e.Header.Timestamp), 0).Add(rest - c.ahead), rest}
+	const rest, maxDelivery = time.Second - time.Millisecond, 100 * time.Millisecond
+	second := time.Unix(int64(e.Header.Timestamp), 0).Add(-c.ahead)
+	// The server sends a transaction at its commit, unless the stream is behind. The arrival is then the more exact time.
+	if c.opened.Before(second) && c.arrived.Sub(second) < time.Second+maxDelivery {
+		return eventTime{at: c.arrived}
+	}
+	return eventTime{second.Add(rest), rest}
 }
 
 // imageOf returns the image of the new row at an index of e, which has the given key.

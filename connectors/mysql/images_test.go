@@ -29,6 +29,7 @@ func TestEachColumnHasTheTimeOfItsEntry(t *testing.T) {
 	schema := "CREATE TABLE items (id int PRIMARY KEY, kept int, later int, " + strings.Join(columns, ", ") + "); INSERT INTO items (id) VALUES (1)"
 	onEachServer(t, binlogMode, schema, func(f *fixture) {
 		f.AwaitRow("1")
+		f.reopen()
 		began := time.Now()
 		f.Exec("UPDATE items SET " + strings.Join(sets, ", "))
 		ended := time.Now()

@@ -85,6 +85,7 @@ func (b *binlog) Read(ctx context.Context, out *feedStream) error {
 		return err
 	}
 	defer s.close()
+	s.clock.opened = time.Now()
 	b.origins.Store(s.position.File, s.position.Origin)
 	out.Advance(s.position)
 	out.Connected(func() {}) // the server sends all events unasked
@@ -94,7 +95,7 @@ func (b *binlog) Read(ctx context.Context, out *feedStream) error {
 			return err
 		}
 		s.clock.ahead = b.clock.Load().ahead
-		s.clock.observe(e)
+		s.clock.observe(e, time.Now())
 		if err := s.dispatch(ctx, out, e); err != nil {
 			return err
 		}

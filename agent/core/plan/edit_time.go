@@ -21,8 +21,10 @@ import (
 const (
 	// unknownSpan is the uncertainty of an edit that may have been made at any earlier time. It is the most that an op can state.
 	unknownSpan = math.MaxUint32 * time.Millisecond
-	// logWait is how long a conflicting edit waits for its entry in the log.
+	// logWait is how long an edit waits for its entry in the log.
 	logWait = time.Second
+	// maxListingLag is the age of the last complete listing from which a busy table counts as behind its log.
+	maxListingLag = 10 * time.Second
 )
 
 // dating has the facts that date the edits in one read of a linked record.
@@ -129,7 +131,8 @@ func (d dating) note(f crdt.Field, observed model.Tuple) *shadow.Debounce {
 	if when.Uncertainty < unknownSpan {
 		n.BeforeMillis = n.UpdatedMillis - when.Uncertainty.Milliseconds()
 	}
-	if old := d.noted(f, observed); old != nil {
+	// A debounce starts over with each new value. The wait for the log must not, or a busy row would never be sent.
+	if old := d.Shadow.Field(f).Debounce; old != nil && (old.Digest == n.Digest || d.Sys.Binding.Debounce(f) == 0) {
 		n.SeenMillis = old.SeenMillis
 	}
 	return n
@@ -173,20 +176,33 @@ func newDebounce(p *FieldPlanner, f crdt.Field, observed model.Tuple) *shadow.De
 	return n
 }
 
-// awaitLog delays a conflicting edit once if the read has overtaken the database's log, and reports whether it did. The next
-// listing then brings the time that decides the conflict.
+// awaitLog delays an edit briefly if the read has overtaken the database's log, and reports whether it did. The next listing then
+// brings the time that would decide a conflict.
 func awaitLog(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	d, ok := datingOf(p, f)
-	sh := p.Shadow.Field(f)
-	if !ok || !p.Sys.Capabilities.Log || p.DryRun || sh.Debounce != nil || !isOutdated(p, f) || !p.Sys.Binding.Sends(f) {
+	if !ok || !p.Sys.Capabilities.Log || p.DryRun || !p.Sys.Binding.Sends(f) {
 		return false
 	}
-	if _, isLogged := d.loggedTime(f, observed); isLogged || compareVersion(desiredRegister(p, f), sh.Version) != VersionNewer {
+	if _, isLogged := d.loggedTime(f, observed); isLogged || !mayConflict(p, f) {
 		return false
 	}
 	n := d.note(f, observed)
+	due := n.SeenMillis + logWait.Milliseconds()
+	if n.BeforeMillis == n.UpdatedMillis || due <= p.Now || n.SeenMillis > p.Now {
+		return false
+	}
 	editField(p, f).Debounce = n
 	p.pass.unsettled.Debounced = append(p.pass.unsettled.Debounced, f)
-	p.WaitUntil(p.Now+logWait.Milliseconds(), "the log has yet to show when an edit was made")
+	p.WaitUntil(due, "the log has yet to show when an edit was made")
 	return true
+}
+
+// mayConflict reports whether another side has edited f too, or the row is busy. A busy row does not count while the listing is
+// behind, as in a bulk change, because its entry would not arrive in time.
+func mayConflict(p *FieldPlanner, f crdt.Field) bool {
+	hasNewer := func(f crdt.Field) bool {
+		return isOutdated(p, f) && compareVersion(desiredRegister(p, f), p.Shadow.Field(f).Version) == VersionNewer
+	}
+	isBehind := p.Now-p.State.GetDatedMillis() > maxListingLag.Milliseconds()
+	return hasNewer(f) || !isBehind && (len(p.Rec.Edits) > 0 || slices.ContainsFunc(p.Sys.Binding.Fields(), hasNewer))
 }

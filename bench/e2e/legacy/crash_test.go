@@ -10,6 +10,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -76,7 +77,8 @@ func (w *world) killUntil(deadline time.Time, random *rand.Rand) (kills int) {
 }
 
 // operate waits until the sites are in sync. Whenever nothing moves, it completes the deletes that are held for
-// a reason that the history confirms. Any other hold stays, and fails the test. It counts the holds by reason.
+// a reason that the history confirms, and decides the conflicts whose order is unknown.
+// Any other hold stays, and fails the test. It counts the holds by reason.
 func (w *world) operate(h *history, random *rand.Rand) map[string]int {
 	const calm, slow, stuck = 4 * time.Second, 30 * time.Second, 90 * time.Second
 	resolved, previous, changed := map[string]int{}, map[*site]dump{}, time.Now()
@@ -103,7 +105,14 @@ func (w *world) operate(h *history, random *rand.Rand) map[string]int {
 			continue
 		}
 		for _, s := range w.sites() {
-			for _, held := range s.holds() {
+			holds := s.holds()
+			if i := slices.IndexFunc(holds, func(held hold) bool { return held.Code == "conflict.ask" }); i >= 0 {
+				s.agent.Entente("inbox", "resolve", holds[i].Code, "keep")
+				resolved["unknown order"]++
+				changed = time.Now()
+				break
+			}
+			for _, held := range holds {
 				label := previous[s].labelOf(held.System, held.Key)
 				if !h.deleted[s.other][label] {
 					continue
