@@ -36,7 +36,7 @@ func TestEachColumnHasTheTimeOfItsEntry(t *testing.T) {
 		time.Sleep(2 * time.Second) // MariaDB logs whole seconds
 		f.Exec("UPDATE items SET later = 1")
 		items, _ := f.AwaitRow("1")
-		edits := items[len(items)-1].Record.Edits
+		edits := items[0].Record.Edits // a later page lacks the entries that the cursor has passed
 		for _, column := range append(columns, "later", "kept") {
 			name, _, _ := strings.Cut(column, " ")
 			i := slices.IndexFunc(edits, func(e connectors.FieldEdit) bool { return e.Field == name })
