@@ -217,6 +217,10 @@ func (r *restoredRow) checkField(f crdt.Field) {
 	if !held && (!r.suspect || showsOpenWrite(p.Planner, f)) {
 		return
 	}
+	// An ALTER that rewrites a table looks like a reload. The migration decides on the values that it has changed.
+	if !held && isReplaced(p.Planner) && model.IsRetyped(p.State.GetSchema(), p.Sys.Binding, p.Rec, f) {
+		return
+	}
 	switch found := plan.ExplainField(p.Fields, r.rollback, f); {
 	case found.Cause == plan.CauseNone:
 	case found.Cause == plan.CauseRewritten:

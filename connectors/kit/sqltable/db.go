@@ -14,6 +14,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/time/rate"
 
@@ -86,6 +87,8 @@ type Definition struct {
 	Returning bool
 	// Statement is the table's CREATE statement, if the database has Syntax.Statement.
 	Statement string
+	// InZone, unless it is nil, makes an INSERT, UPDATE or DELETE run at the offset that the connection's zone has at the time now.
+	InZone func(statement string, now time.Time) string
 }
 
 // Detail is what a [Definition] adds to a column.
