@@ -60,6 +60,9 @@ type Capabilities struct {
 	// Table means that the records are rows of a database, which programs change by the thousand and which are
 	// cheap to read. The agent's brakes then have no hourly limits, and judge a change by its share of the table.
 	Table bool
+	// File means that the records are rows of a file, which can be cut off or reformatted; see Tombstone.Doubtful and
+	// Record.Doubtful. A row whose deletion an operator rejects is created again.
+	File bool
 	// Log means that the table can tell from its database's log which rows have changed since a cursor, and that the database
 	// keeps a position for the agent. A lost store is rebuilt from those, so the agent publishes nothing else for that purpose.
 	Log bool

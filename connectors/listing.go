@@ -145,6 +145,9 @@ type Summary struct {
 type Tombstone struct {
 	At time.Time // on the system's clock; zero if unknown
 	By Actor
+	// Doubtful means that the row is only missing from a file, which may be cut off. The agent asks before it sends the
+	// deletion. Listing the key again without Doubtful settles that. It requires Capabilities.File.
+	Doubtful bool
 }
 
 // ReadResult is the outcome of reading one key.

@@ -45,6 +45,9 @@ type Record struct {
 	// opened before the agent's write. The agent does not send these values. It writes the shared ones
 	// again, and keeps these as conflicts.
 	Stale []string
+	// Doubtful lists the Fields whose last change a spreadsheet may have made by itself, such as 007 to 7. The agent asks
+	// before it sends or overwrites these values. It requires Capabilities.File.
+	Doubtful []string
 	// Uneven lists the Fields that only some of the rows behind this record have, such as the opt-out of a person who is
 	// both a lead and a contact. If such a value is an unsubscribe, the agent writes it again, so that all rows get it.
 	Uneven []string

@@ -223,11 +223,11 @@ func approveAlways(ctx context.Context, api *API, item *adminv1.InboxItem, req *
 	if err != nil {
 		return nil, err
 	}
-	edit := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_BRAKE, Key: string(model.BrakeChangeOut), Value: "none"}
+	edit := &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_BRAKE, Key: strings.TrimPrefix(item.Code, model.BrakePrefix), Value: "none"}
 	change := &adminv1.SyncChange{Reason: req.Reason, Bindings: []*adminv1.BindingEdit{{System: item.System.Name, Edits: []*adminv1.DraftEdit{edit}}}}
 	if _, err := api.ApplyChange(ctx, change); err != nil {
-		return nil, adminrpc.Refusedf(cmp.Or(adminrpc.CodeOf(err), adminrpc.CodeInvalid), "the edits are approved, but the setting was not saved: %v", err).
-			WithHint("add brakes: {change_out: none} to the rules of %s", item.System.Name)
+		return nil, adminrpc.Refusedf(cmp.Or(adminrpc.CodeOf(err), adminrpc.CodeInvalid), "the changes are approved, but the setting was not saved: %v", err).
+			WithHint("add brakes: {%s: none} to the rules of %s", edit.Key, item.System.Name)
 	}
 	return resp, nil
 }

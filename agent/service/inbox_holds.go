@@ -281,6 +281,11 @@ func (v *inboxView) addBrakes(all []*inboxEntry) []*inboxEntry {
 			if e.Statement && kind == model.BrakeChangeOut {
 				e.Actions = append(e.Actions, admin.Always)
 			}
+			if system := v.System(s.System); system != nil && system.Capabilities().File {
+				if e.File = true; kind == model.BrakeDeleteOut {
+					e.Actions = lists.Add(e.Actions, admin.Always)
+				}
+			}
 		}
 	}
 	for _, s := range v.status.Systems { // the question follows when all missed changes are known

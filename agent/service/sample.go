@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -27,6 +28,8 @@ type Sample struct {
 	More   bool
 	// Excluded is for a caller that leaves records out of the listing. It is their number.
 	Excluded int
+	// Malformed is the error of the first row of a file that cannot be read, or nil. Such a row does not stop the others.
+	Malformed error
 }
 
 // ReadSample reads up to q.Limit live records, for a preview or a check. If q has a time range and the system can list
@@ -44,6 +47,7 @@ func ReadSample(ctx context.Context, source connectors.Source, caps connectors.C
 		}
 	}
 	left := len(unread)
+	var malformed error
 	for keys := range slices.Chunk(unread, max(caps.ReadBatch, 1)) {
 		for _, r := range ReadRecords(ctx, source, keys, q.Select) {
 			switch {
@@ -51,6 +55,8 @@ func ReadSample(ctx context.Context, source connectors.Source, caps connectors.C
 				records, left = append(records, r.Record), left-1
 			case connectors.ClassOf(r.Err) == connectors.ClassNotFound:
 				left--
+			case caps.File && connectors.ClassOf(r.Err) == connectors.ClassInvalid:
+				malformed = cmp.Or(malformed, r.Err)
 			default:
 				err = r.Err
 			}
@@ -60,7 +66,7 @@ func ReadSample(ctx context.Context, source connectors.Source, caps connectors.C
 		}
 	}
 	records = slices.DeleteFunc(records, func(r connectors.Record) bool { return r.Deleted || r.IsTrial() })
-	return Sample{Records: records, Unread: left, More: more}, err
+	return Sample{Records: records, Unread: left, More: more, Malformed: malformed}, err
 }
 
 func listSample(ctx context.Context, source connectors.Source, caps connectors.Capabilities, q connectors.Query) (items []connectors.Item, more bool, err error) {

@@ -64,6 +64,10 @@ type DraftOptions struct {
 	// deletion of a row delete its record.
 	CRM         string
 	SendDeletes bool
+	// WithFile means that one side of the sync is a file, and the other a file or a table. Both then apply deletes.
+	WithFile bool
+	// ScopeFlag precedes KEY=VALUE in advice about a file's scope. The default is "--scope ".
+	ScopeFlag string
 	// Prepare means that the database is only prepared or followed, so the listed tables need not exist.
 	Prepare bool
 	// These are optional: the system's name, the only record type to bind, the binding's match
@@ -106,6 +110,7 @@ type Source struct {
 	template  Template
 	subject   scaffold.System
 	schemaErr error             // why a write-only system has no fields
+	fileNotes []string          // about a file's columns, without regard to a pact
 	database  *database         // if the system is one
 	objects   []scaffold.Object // those of a CRM that the options list
 	file      string            // set by place

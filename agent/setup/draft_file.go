@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -18,7 +20,8 @@ import (
 // scopeProposer is a connectors.Object that is a file, and can complete its scope from its content. See
 // package csv.
 type scopeProposer interface {
-	ProposeScope(ctx context.Context, types map[string]string, key []string) (map[string]string, connectors.Schema, []string, error)
+	ProposeScope(ctx context.Context, types map[string]string, key []string, flag string) (map[string]string, connectors.Schema, []string, error)
+	DetectTypes(ctx context.Context) (map[string]string, error)
 }
 
 // columnTypes has the type that a column needs for a pact's field. For other fields, the content decides.
@@ -27,6 +30,8 @@ var columnTypes = map[pact.FieldType]string{
 	pact.TypeNumber: "integer", pact.TypeCounter: "integer", pact.TypeDecimal: "decimal", pact.TypeMoney: "decimal",
 	pact.TypeBool: "bool", pact.TypeDate: "date", pact.TypeDateTime: "datetime",
 }
+
+func (opts DraftOptions) scopeFlag() string { return cmp.Or(opts.ScopeFlag, "--scope ") }
 
 func (d *Source) isFile() bool {
 	_, ok := d.Object.(scopeProposer)
@@ -38,7 +43,7 @@ func (d *Source) isFile() bool {
 func (d *Source) inspectFile(ctx context.Context, subject *scaffold.System, types map[string]string, key []string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
-	scope, schema, notes, err := d.Object.(scopeProposer).ProposeScope(ctx, types, key)
+	scope, schema, notes, err := d.Object.(scopeProposer).ProposeScope(ctx, types, key, d.opts.scopeFlag())
 	if err != nil {
 		return nil, &SystemError{err}
 	}
@@ -52,7 +57,7 @@ func (d *Source) inspectFile(ctx context.Context, subject *scaffold.System, type
 
 // openFile reads the fields of a file. A pact may still decide a key that the content leaves open.
 func (d *Source) openFile(ctx context.Context) error {
-	_, d.schemaErr = d.inspectFile(ctx, &d.subject, nil, nil)
+	d.fileNotes, d.schemaErr = d.inspectFile(ctx, &d.subject, nil, nil)
 	if e, ok := errors.AsType[*connectors.Error](d.schemaErr); ok && e.Field == "scope.key" {
 		return nil
 	}
@@ -94,6 +99,8 @@ func (d *Source) fitFile(ctx context.Context, subject *scaffold.System, p *pact.
 	if slices.Contains(key, "") {
 		key = nil
 	}
+	// The built-in pacts are for systems in which a deleted record means more than a missing row.
+	subject.Deletes = builtin.Identify(p) == "" && slices.ContainsFunc(p.Deletes, func(site crdt.Site) bool { return site != d.role() })
 	if d.opts.NewPact { // the pact has what the first inspection found, whose notes still apply
 		types, key = nil, nil
 	}
@@ -104,8 +111,28 @@ func (d *Source) fitFile(ctx context.Context, subject *scaffold.System, p *pact.
 	return notes, err
 }
 
-// newFilePact returns a pact with the columns of the file.
+// newFilePact returns a pact with the columns of the file. Like a pact of tables, it lets both sides delete.
 func (d *Source) newFilePact(name crdt.Pact, partner crdt.Site) []byte {
-	file := d.subject.Scope["file"]
-	return scaffold.NewFieldsPact(name, &d.subject, strings.TrimSuffix(file, path.Ext(file)), strings.Split(d.subject.Scope["key"], ","), partner)
+	file, subject := d.subject.Scope["file"], d.subject
+	subject.Deletes = true
+	return scaffold.NewFieldsPact(name, &subject, strings.TrimSuffix(file, path.Ext(file)), strings.Split(d.subject.Scope["key"], ","), partner)
+}
+
+// chooseFileDeletes lets the deletes of a new sync pass between a file and a table or another file, and says what they do.
+// Any other system keeps its records.
+func chooseFileDeletes(c *proposal) {
+	file := slices.IndexFunc(c.sides, func(one *side) bool { return hasUntypedColumns(one.spec) })
+	if file < 0 || c.req.Exported != nil {
+		return
+	}
+	if slices.ContainsFunc(c.sides, func(one *side) bool { return !hasUntypedColumns(one.spec) && !isDatabase(one.spec) }) {
+		c.terms.Deletes = nil
+		c.note(file, "deletes do not sync; the inbox reports them")
+		return
+	}
+	c.terms.Deletes = slices.Clone(c.terms.Members)
+	for _, one := range c.sides {
+		one.opts.WithFile = true
+	}
+	c.note(file, "deletes sync too, but rows that are missing from the file ask in the inbox first, because a file can be cut off")
 }

@@ -30,13 +30,13 @@ func (d *Source) Terms(plain bool) (*pact.Pact, error) {
 	return loadTerms(text, d.Site)
 }
 
-// TermsNotes returns the remarks that Terms has made about a database or a CRM, such as the tables or fields that it has left out.
+// TermsNotes returns the remarks that Terms has made about a database, a file or a CRM, such as the tables or fields that it has left out.
 func (d *Source) TermsNotes() []string {
 	if d.copiesObjects() {
 		return describeOmitted(d.objects)
 	}
 	if d.database == nil {
-		return nil
+		return d.fileNotes
 	}
 	return d.database.notes.Lines()
 }

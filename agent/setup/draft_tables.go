@@ -449,7 +449,7 @@ func (d *Source) bindTable(ctx context.Context, s *scaffold.System, place *table
 	}
 	s.SharesNumber = tables.IsCopy(place.View) && len(place.View.Key) == 0
 	s.Schema, s.Capabilities, s.Known = layout.Schema(), capabilities, knownColumns(place, layout, d.role())
-	isCopy := place.View.PrimaryKey || len(d.database.listed) == 0 || d.opts.CRM != ""
+	isCopy := place.View.PrimaryKey || len(d.database.listed) == 0 || d.opts.CRM != "" || d.opts.WithFile
 	if d.opts.CRM != "" && !place.SendsOnly() {
 		s.RestoresEdits, s.RestoresDeletes = true, !d.opts.SendDeletes
 	}

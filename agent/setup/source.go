@@ -41,23 +41,19 @@ func (s *Service) ListColumns(ctx context.Context, req *adminv1.ListColumnsReque
 	}
 	spec := s.runtime().Specs[connection.Connector]
 	opts, rejected := s.draftOptions(spec, &adminv1.SetupSide{Connection: req.Connection, Scope: req.Scope})
-	var columns []connectors.FieldSchema
+	var columns []*adminv1.SourceColumn
 	if len(rejected) == 0 {
-		columns, rejected = readHeader(ctx, spec, opts)
+		columns, rejected = readHeader(ctx, spec, opts, true)
 	}
-	resp := &adminv1.ListColumnsResponse{Problems: rejected}
 	if len(columns) > 0 {
 		s.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "column preview", req.Connection, "first line")
-		for _, c := range columns {
-			resp.Columns = append(resp.Columns, &adminv1.SourceColumn{Name: strings.ToValidUTF8(c.Name, "?"), Field: scaffold.FieldName(c.Name)})
-		}
 	}
-	return resp, nil
+	return &adminv1.ListColumnsResponse{Problems: rejected, Columns: columns}, nil
 }
 
 // readHeader returns the header of a file, or nil for another system. It returns both a header and a
-// problem if the file lacks a key column.
-func readHeader(ctx context.Context, spec connectors.Spec, opts DraftOptions) (columns []connectors.FieldSchema, rejected problems) {
+// problem if the file lacks a key column. The columns have their detected types only if withTypes is set.
+func readHeader(ctx context.Context, spec connectors.Spec, opts DraftOptions, withTypes bool) (columns []*adminv1.SourceColumn, rejected problems) {
 	if !hasUntypedColumns(spec) {
 		return nil, nil
 	}
@@ -72,14 +68,27 @@ func readHeader(ctx context.Context, spec connectors.Spec, opts DraftOptions) (c
 	}
 	readCtx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
-	columns, key, err := reader.ReadHeader(readCtx)
+	header, key, err := reader.ReadHeader(readCtx)
+	var types map[string]string
+	if file, ok := s.Object.(scopeProposer); ok && withTypes && err == nil {
+		types, err = file.DetectTypes(readCtx)
+	}
 	if err != nil {
 		return nil, explainDraft(ctx, spec, opts, &SystemError{err})
 	}
-	if slices.ContainsFunc(key, func(name string) bool {
-		return !slices.ContainsFunc(columns, func(c connectors.FieldSchema) bool { return c.Name == name })
-	}) {
-		rejected.add("key", "choose the column of %s that identifies a row", opts.Part.Name)
+	var names []string
+	for _, c := range header {
+		names = append(names, c.Name)
+		columns = append(columns, &adminv1.SourceColumn{Name: strings.ToValidUTF8(c.Name, "?"), Field: scaffold.FieldName(c.Name), DetectedType: types[c.Name]})
+	}
+	const maxListed = 30
+	missing, listed := lists.Without(key, func(name string) bool { return slices.Contains(names, name) }), names[:min(len(names), maxListed)]
+	switch {
+	case len(missing) == 0:
+	case opts.Part.Scope["key"] == "":
+		rejected.add("key", "choose the column of %s that identifies a row, from %.60q (on the command line: %skey=COLUMN)", opts.Part.Name, listed, opts.scopeFlag())
+	default:
+		rejected.add("key", "%s needs exactly one column %q, but has %.60q; choose the column that identifies a row", opts.Part.Name, missing[0], listed)
 	}
 	return columns, rejected
 }

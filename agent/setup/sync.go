@@ -77,8 +77,11 @@ func (c *proposal) readSides(ctx context.Context) error {
 		} else {
 			c.offerScopes(ctx, one, rejected)
 		}
+		if len(c.req.Sides) == 2 { // as with "entente sync create"
+			one.opts.ScopeFlag = "--set " + requested.Connection + ".scope."
+		}
 		if len(rejected) == 0 {
-			_, rejected = readHeader(ctx, one.spec, one.opts)
+			_, rejected = readHeader(ctx, one.spec, one.opts, false)
 		}
 		one.opts.Renumber = c.req.Renumber
 		c.sides = append(c.sides, one)
@@ -146,6 +149,7 @@ func (c *proposal) draftTerms(ctx context.Context) error {
 		dropFurtherColumns(c)
 	}
 	c.note(0, source.TermsNotes()...)
+	chooseFileDeletes(c)
 	return nil
 }
 

@@ -40,16 +40,18 @@ type baseline struct {
 	LastWrite, Expires int64
 	// Deleted has the keys whose deletion the agent has not acknowledged.
 	Deleted []connectors.Key
+	// Ended means that the last version of another program ended with a line ending.
+	Ended bool
 }
 
 // knownRow is the meaning of a row.
 type knownRow struct {
-	// Cells has a text for each column, in the formats of the scope and without a spreadsheet's damage.
+	// Cells has a text for each column, in the formats of the scope.
 	Cells []string
 	// Shown has the texts in the file that differ from Cells, by column.
 	Shown map[string]string
-	// Stale is connectors.Record.Stale.
-	Stale []string
+	// Stale and Doubtful are as in connectors.Record.
+	Stale, Doubtful []string
 	// Added is when the agent added the row, and Replaced has the texts that it overwrote, oldest first. Both are
 	// kept until a save shows that its program had loaded that write.
 	Added    int64
@@ -124,7 +126,8 @@ func (r *knownRow) with(e rowEdit, columns []string, at int64) *knownRow {
 			earlier := lists.Without(r.Replaced[name], func(c replacedCell) bool { return c.Cell == r.Cells[i] })
 			next.Replaced = withEntry(next.Replaced, name, append(earlier, replacedCell{r.Cells[i], at}))
 		}
-		next.Cells[i], next.Stale = cell, slices.DeleteFunc(next.Stale, func(stale string) bool { return stale == name })
+		next.Cells[i] = cell
+		next.unmark(name)
 	}
 	for name, shown := range e.Shown {
 		if i := slices.Index(columns, name); i >= 0 {
@@ -135,7 +138,7 @@ func (r *knownRow) with(e rowEdit, columns []string, at int64) *knownRow {
 }
 
 func (r *knownRow) clone() *knownRow {
-	return &knownRow{slices.Clone(r.Cells), maps.Clone(r.Shown), slices.Clone(r.Stale), r.Added, maps.Clone(r.Replaced)}
+	return &knownRow{slices.Clone(r.Cells), maps.Clone(r.Shown), slices.Clone(r.Stale), slices.Clone(r.Doubtful), r.Added, maps.Clone(r.Replaced)}
 }
 
 // set sets the meaning and the text of the column with the given position and name.
@@ -149,6 +152,12 @@ func (r *knownRow) set(i int, name, cell, shown string) {
 
 func (r *knownRow) markStale(name string) {
 	r.Stale = lists.Add(r.Stale, name)
+}
+
+// unmark forgets the doubts about a column, whose cell has changed again.
+func (r *knownRow) unmark(name string) {
+	isName := func(other string) bool { return other == name }
+	r.Stale, r.Doubtful = slices.DeleteFunc(r.Stale, isName), slices.DeleteFunc(r.Doubtful, isName)
 }
 
 // cloned is maps.Clone, but never returns nil.
@@ -198,7 +207,7 @@ func (b *baseline) charsetOf(content []byte, sum string, declared sheet.Charset)
 // isDue reports whether the same content would have another result now.
 func (b *baseline) isDue(c comparison) bool {
 	for _, p := range b.Pending {
-		if p.isResolved(c) {
+		if c.confirmed && p.isConfirmable() {
 			return true
 		}
 	}
@@ -243,7 +252,7 @@ func (v *version) rearranged(old *knownRow) *knownRow {
 		}
 	}
 	isGone := func(name string) bool { _, ok := v.columns[name]; return !ok }
-	row.Stale = slices.DeleteFunc(row.Stale, isGone)
+	row.Stale, row.Doubtful = slices.DeleteFunc(row.Stale, isGone), slices.DeleteFunc(row.Doubtful, isGone)
 	maps.DeleteFunc(row.Shown, func(name, _ string) bool { return isGone(name) })
 	maps.DeleteFunc(row.Replaced, func(name string, _ []replacedCell) bool { return isGone(name) })
 	return row

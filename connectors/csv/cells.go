@@ -6,54 +6,80 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/csv/reformat"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// learnNotations finds out how this version writes the numbers and dates of each column, from the cells whose
-// values are known. A column without such evidence follows the others of its kind, or else the scope.
+// learnNotations chooses the one notation in which the numbers or dates of each column are read. It is that of the scope,
+// unless a spreadsheet in another locale has rewritten the whole column. The cells whose values are known prove that. A column
+// without such cells follows the others of its kind.
 func (v *version) learnNotations(old *baseline) {
-	const enough = 500 // cells of a column
 	tallies, pooled := make([]tally, len(v.layout)), map[bool]*tally{false: {}, true: {}}
 	for i := range v.layout {
-		c := &v.layout[i]
-		if !c.hasNotation() || c.old < 0 {
-			continue
+		if c := &v.layout[i]; c.hasNotation() && c.old >= 0 {
+			tallies[i] = v.tallyColumn(i, old)
+			pooled[c.isDate()].add(tallies[i])
 		}
-		for _, key := range v.keys {
-			e, row := v.entries[key], old.Rows[key]
-			if tallies[i].cells >= enough {
-				break
-			}
-			if e.cells == nil || row == nil || !c.isDate() && !strings.ContainsAny(e.cells[i], ".,") {
-				continue
-			}
-			if was, valid := v.decode(c.title, row.Cells[c.old]); valid && !was.IsNull() {
-				tallies[i].count(c, e.cells[i], was)
-			}
-		}
-		pooled[c.isDate()].add(tallies[i])
 	}
 	for i := range v.layout {
-		c := &v.layout[i]
+		c, t := &v.layout[i], &tallies[i]
 		if !c.hasNotation() {
 			continue
 		}
-		c.saved = tallies[i].notation()
-		if all := pooled[c.isDate()].notation(); !c.saved.known && all.known && (c.isDate() && c.notation.separator != all.separator || v.isRedelimited()) {
-			c.saved = all
+		c.saved, c.exact = c.notation, len(old.Rows) > 0 && t.respelled == 0
+		all := pooled[c.isDate()]
+		if t.american+t.european == 0 && all.unanimous().known && (v.isRedelimited() || c.isDate() && c.notation.separator != all.separator) {
+			t = all
 		}
-		if !c.saved.known && (c.isDate() || !v.isRedelimited()) {
-			c.saved = c.notation
+		switch proven := t.unanimous(); {
+		case proven.known && t.respelled > 0:
+			c.saved, c.exact = proven, false
+		case !proven.known && !c.isDate() && v.isRedelimited():
+			c.saved.known = false
 		}
 		if c.isDate() && c.saved != c.notation {
-			c.dateLayout = c.layoutOf(c.saved, false)
+			c.dateLayout = c.layoutOf(c.saved)
+		}
+		c.mixed = slices.ContainsFunc(v.keys, func(key connectors.Key) bool {
+			cells, row := v.entries[key].cells, old.Rows[key]
+			return cells != nil && (row == nil || c.old < 0 || cells[i] != c.shown(row)) && c.contradicts(cells[i])
+		})
+	}
+}
+
+// tallyColumn counts the notations of the known cells in the column with an index. If the scope names no unit, the column
+// gets the one that its synced cells have, which only version 0.3 has accepted.
+func (v *version) tallyColumn(i int, old *baseline) (t tally) {
+	const enough = 500 // cells
+	c := &v.layout[i]
+	var units []string
+	for _, key := range v.keys {
+		e, row := v.entries[key], old.Rows[key]
+		if t.cells >= enough {
+			break
+		}
+		if e.cells == nil || row == nil {
+			continue
+		}
+		if shown, ok := row.Shown[c.title]; ok && !c.isDate() && unitOf(shown) != "" {
+			units = lists.Add(units, unitOf(shown))
+		}
+		if !c.isDate() && !strings.ContainsAny(e.cells[i], ".,") {
+			continue
+		}
+		if was, valid := v.decode(c.title, row.Cells[c.old]); valid && !was.IsNull() {
+			t.count(c, e.cells[i], was, e.cells[i] == c.shown(row))
 		}
 	}
+	if c.unit == "" && len(units) == 1 {
+		c.unit = units[0]
+	}
+	return t
 }
 
 // isRedelimited reports whether the file has another delimiter than the scope, and so comes from another locale.
 func (v *version) isRedelimited() bool { return v.sheet.Delimiter != v.Delimiter }
 
-// readCells sets the meaning of each well-formed row. A cell that was only reformatted keeps its meaning.
+// readCells sets the meaning of each well-formed row.
 func (v *version) readCells(old *baseline) {
 	v.learnNotations(old)
 	sameColumns := slices.Equal(v.names, old.Columns)
@@ -65,12 +91,9 @@ func (v *version) readCells(old *baseline) {
 		if was != nil && sameColumns && v.isUntouched(was, e.cells) {
 			e.known = was
 		} else {
-			e.known, e.problem = v.readRow(e, was)
+			e = v.readRow(e, was)
 		}
 		v.entries[key] = e
-	}
-	if v.sum != old.Sum {
-		v.doubtLoneDamage(old)
 	}
 }
 
@@ -83,8 +106,10 @@ func (v *version) isUntouched(was *knownRow, cells []string) bool {
 	return true
 }
 
-// readRow returns the meaning of a row, or its problem. was is nil for a new row.
-func (v *version) readRow(e entry, was *knownRow) (row *knownRow, problem string) {
+// readRow returns e with the meaning of its row. was is nil for a new row. A changed cell is doubtful if a spreadsheet may have
+// made the change. A cell that does not fit its column keeps its earlier meaning, so that each version examines it again.
+func (v *version) readRow(e entry, was *knownRow) entry {
+	var row *knownRow
 	if was == nil {
 		row = &knownRow{Cells: make([]string, len(v.layout))}
 	} else {
@@ -92,61 +117,33 @@ func (v *version) readRow(e entry, was *knownRow) (row *knownRow, problem string
 	}
 	for i, text := range e.cells {
 		c := &v.layout[i]
-		if !c.synced {
+		isKnown := was != nil && c.old >= 0
+		if !c.synced || isKnown && text == c.shown(was) {
 			continue
 		}
-		cell := row.Cells[i]
-		// The key has identified the row, so it has not changed.
-		if was == nil || c.old < 0 || !slices.Contains(v.Key, c.title) && !c.keeps(was, text) {
-			var err error
-			if earlier := c.replacedBy(row, text); earlier != nil {
-				cell = earlier.Cell
-			} else if cell, err = c.interpret(text, cell); err != nil {
-				return nil, v.at(e.row, "column %q %v", c.title, err)
+		before := row.Cells[i]
+		cell, err := c.interpret(text, before)
+		if err != nil {
+			problem := v.at(e.row, "column %q %s", c.title, c.explain(text, err))
+			if slices.Contains(v.Key, c.title) {
+				return entry{row: e.row, cells: e.cells, problem: problem}
 			}
-			row.Stale = slices.DeleteFunc(row.Stale, func(name string) bool { return name == c.title })
+			e.misfits = withEntry(e.misfits, c.title, problem)
+			continue
+		}
+		if cell != before {
+			row.unmark(c.title)
+			if isKnown && (c.means(text, before) || reformat.LosesCharacters(before, text, c.lacks)) {
+				row.Doubtful = append(row.Doubtful, c.title)
+			}
 		}
 		row.set(i, c.title, cell, text)
 	}
-	return row, ""
+	e.known = row
+	return e
 }
 
-// replacedBy returns the latest cell that the agent has overwritten in a row and that text stands for, or nil.
-func (c *column) replacedBy(row *knownRow, text string) *replacedCell {
-	for _, earlier := range slices.Backward(row.Replaced[c.title]) {
-		if c.means(text, earlier.Cell) {
-			return &earlier
-		}
-	}
-	return nil
-}
-
-// doubtLoneDamage handles cells that have lost a leading zero or plus sign while as many others of their column
-// have kept theirs. A spreadsheet would have changed all, so a person may have meant it. Such a cell counts as
-// changed, but is marked as stale, which makes it a conflict.
-func (v *version) doubtLoneDamage(old *baseline) {
-	for i := range v.layout {
-		c := &v.layout[i]
-		if c.old < 0 || c.kind != connectors.FieldText || slices.Contains(v.Key, c.title) {
-			continue
-		}
-		var damaged []entry
-		intact := 0
-		for _, key := range v.keys {
-			switch e, was := v.entries[key], old.Rows[key]; {
-			case e.known == nil || was == nil || !reformat.HasZeroOrPlus(c.shown(was)):
-			case e.cells[i] == c.shown(was):
-				intact++
-			case e.known.Cells[i] == was.Cells[c.old] && !reformat.IsShortened(e.cells[i]):
-				damaged = append(damaged, e)
-			}
-		}
-		if intact < len(damaged) {
-			continue
-		}
-		for _, e := range damaged {
-			e.known.set(i, c.title, e.cells[i], e.cells[i])
-			e.known.markStale(c.title)
-		}
-	}
+// isReplaced reports whether text stands for a cell that the agent has overwritten in a row.
+func (c *column) isReplaced(row *knownRow, text string) bool {
+	return slices.ContainsFunc(row.Replaced[c.title], func(earlier replacedCell) bool { return c.means(text, earlier.Cell) })
 }

@@ -10,9 +10,10 @@ import (
 	"strings"
 	"time"
 	_ "time/tzdata" // Windows and containers have no zone database
-	"unicode/utf8"
+	"unicode"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/csv/formula"
 	"github.com/entente-sync/entente/connectors/csv/reformat"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
@@ -29,6 +30,11 @@ type codec struct {
 	// For a number or a date, notation is that of format, and zone applies to times without an offset.
 	notation notation
 	zone     *time.Location
+
+	// A number may have a currency symbol as its unit. It is padded to width digits before the decimal mark, and to places after it.
+	unit          string
+	width, places int
+	isInteger     bool
 }
 
 var textCodec = codec{name: "text", kind: connectors.FieldText, parse: func(s string) (value.Value, bool) { return value.Text(s), true }, format: formatScalar}
@@ -47,12 +53,8 @@ func parseType(spec string, zone *time.Location) (c codec, err error) {
 	switch {
 	case spec == "text":
 		c = textCodec
-	case spec == "integer":
-		c = codec{kind: connectors.FieldNumber, parse: parseInteger, format: func(v value.Value) (string, bool) {
-			text, _ := formatScalar(v)
-			_, ok := parseInteger(text)
-			return text, ok
-		}}
+	case name == "integer":
+		c, err = numberCodec(cmp.Or(arg, "0"), true)
 	case spec == "json":
 		c = codec{kind: connectors.FieldJSON, parse: literal.ParseJSON, format: func(v value.Value) (string, bool) {
 			text, err := sqlkit.JSON.Format(v)
@@ -61,7 +63,7 @@ func parseType(spec string, zone *time.Location) (c codec, err error) {
 	case spec == "ref":
 		c = codec{kind: connectors.FieldRef, parse: parseRef, format: formatRef}
 	case name == "decimal":
-		c, err = decimalCodec(cmp.Or(arg, "0."))
+		c, err = numberCodec(cmp.Or(arg, "0."), false)
 	case name == "bool":
 		c, err = boolCodec(arg)
 	case name == "date":
@@ -91,30 +93,64 @@ func formatRef(v value.Value) (string, bool) {
 	return strings.Join(parts, ""), ok
 }
 
-var decimalFormat = regexp.MustCompile(`^0([.,])(0*)$`)
+var (
+	// numberFormat matches a unit, the zeros of the whole part, a decimal mark with the zeros of the places, and a unit.
+	numberFormat = regexp.MustCompile(`^(\p{Sc} ?)?(0+)(?:([.,])(0*))?( ?\p{Sc})?$`)
+	// codeStart matches a number with a plus sign or a leading zero, and has its whole digits as a group.
+	codeStart = regexp.MustCompile(`^[\s\p{Sc}-]*(?:\+|(0\d+))`)
+)
 
-// decimalCodec pads to the places of a format such as 0,00, and never rounds. It leaves thousands
-// separators to column.interpret.
-func decimalCodec(format string) (codec, error) {
-	m := decimalFormat.FindStringSubmatch(format)
-	if m == nil {
-		return codec{}, errors.New("write the format of a decimal like 0.00 or 0,00")
+// isCode reports whether a number would lose a plus sign, or leading zeros other than its padding to width digits.
+func isCode(text string, width int) bool {
+	m := codeStart.FindStringSubmatch(text)
+	return m != nil && len(m[1]) != max(width, 1)
+}
+
+// unitOf returns the currency symbol in a text, or "".
+func unitOf(text string) string {
+	for _, r := range text {
+		if unicode.Is(unicode.Sc, r) {
+			return string(r)
+		}
 	}
-	point, places := m[1], len(m[2])
-	return codec{
-		kind: connectors.FieldNumber, notation: notation{known: true, european: point == ","},
-		parse: func(s string) (value.Value, bool) {
-			v, ok := value.ParseDecimal(strings.Replace(s, point, ".", 1))
-			return v, ok && (point == "." || !strings.Contains(s, "."))
-		},
-		format: func(v value.Value) (string, bool) {
-			text, _ := formatScalar(v)
-			number, ok := value.ParseDecimal(text)
-			whole, fraction, _ := strings.Cut(number.AsDecimal(), ".")
-			fraction += strings.Repeat("0", max(0, places-len(fraction)))
-			return strings.TrimSuffix(whole+point+fraction, point), ok
-		},
-	}, nil
+	return ""
+}
+
+// numberCodec pads to the digits of a format such as 0,00 € or 00000, and never rounds. It leaves thousands
+// separators to column.parse.
+func numberCodec(format string, isInteger bool) (codec, error) {
+	m := numberFormat.FindStringSubmatch(format)
+	if m == nil || isInteger != (m[3] == "") || m[1] != "" && m[5] != "" {
+		return codec{}, errors.New("write the format of a decimal like 0.00, 0,00 or $0.00, and that of an integer like 00000")
+	}
+	prefix, point, suffix := m[1], cmp.Or(m[3], "."), m[5]
+	c := codec{
+		kind: connectors.FieldNumber, notation: notation{known: !isInteger, european: point == ","},
+		unit: unitOf(format), width: len(m[2]), places: len(m[4]), isInteger: isInteger,
+	}
+	c.parse = func(s string) (value.Value, bool) {
+		if c.unit != "" {
+			s = strings.Replace(strings.TrimSuffix(s, suffix), prefix, "", 1)
+		}
+		v, ok := value.ParseDecimal(strings.Replace(s, point, ".", 1))
+		if isInteger {
+			v, ok = parseInteger(s)
+		}
+		return v, ok && (point == "." || !strings.Contains(s, ".")) && !isCode(s, c.width)
+	}
+	c.format = func(v value.Value) (string, bool) {
+		text, _ := formatScalar(v)
+		number, ok := value.ParseDecimal(text)
+		digits, sign := number.AsDecimal(), ""
+		if rest, negative := strings.CutPrefix(digits, "-"); negative {
+			digits, sign = rest, "-"
+		}
+		whole, fraction, _ := strings.Cut(digits, ".")
+		whole = strings.Repeat("0", max(0, c.width-len(whole))) + whole
+		fraction += strings.Repeat("0", max(0, c.places-len(fraction)))
+		return sign + prefix + strings.TrimSuffix(whole+point+fraction, point) + suffix, ok
+	}
+	return c, nil
 }
 
 func boolCodec(format string) (codec, error) {
@@ -164,7 +200,7 @@ func timeCodec(kind connectors.FieldKind, format string, zone *time.Location) (c
 	example, _ := reformat.ParseMoment(time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC).Format(layout))
 	return codec{
 		kind: kind, zone: zone,
-		notation: notation{known: example.HasOpenOrder(), european: strings.HasPrefix(format, "D"), separator: example.Separator},
+		notation: notation{known: example.HasOpenOrder() || example.IsDotted(), european: strings.HasPrefix(format, "D"), separator: example.Separator},
 		parse: func(s string) (value.Value, bool) {
 			t, err := time.ParseInLocation(layout, s, zone)
 			return convert(t), err == nil
@@ -202,7 +238,7 @@ func (f *format) codec(column string) codec {
 
 // decode returns the value of a cell.
 func (f *format) decode(column, cell string) (value.Value, bool) {
-	c, text := f.codec(column), f.unescape(cell)
+	c, text := f.codec(column), f.unescape(column, cell)
 	if c.kind != connectors.FieldText && c.kind != connectors.FieldRef {
 		text = strings.TrimSpace(text)
 	}
@@ -219,8 +255,8 @@ func (f *format) encode(column string, v value.Value) (string, error) {
 	}
 	c := f.codec(column)
 	cell, ok := c.format(v)
-	if !f.KeepFormulas && isFormula(cell) {
-		cell = "'" + cell
+	if f.escapes(column) {
+		cell = formula.Escape(cell, f.splitsAt(column))
 	}
 	if _, readable := f.decode(column, cell); !ok || !readable {
 		return "", fmt.Errorf("the value does not fit the column's type, %q", c.name)
@@ -228,21 +264,22 @@ func (f *format) encode(column string, v value.Value) (string, error) {
 	return cell, nil
 }
 
-func (f *format) unescape(cell string) string {
-	if !f.KeepFormulas && isFormula(cell) {
-		return strings.TrimPrefix(cell, "'")
-	}
-	return cell
+// escapes reports whether the cells of a column get an apostrophe before a formula. A number such as -$5 is none.
+func (f *format) escapes(column string) bool {
+	return !f.KeepFormulas && f.codec(column).kind != connectors.FieldNumber
 }
 
-// isFormula reports whether a spreadsheet could run text as a formula (OWASP, "CSV Injection"). Leading
-// apostrophes are ignored, so that a text that already has one gets another, and reading can always
-// remove one. Signed numbers and phone numbers cannot call a function, and are left alone.
-func isFormula(text string) bool {
-	text = strings.TrimLeft(text, "' ")
-	first, _ := utf8.DecodeRuneInString(text)
-	if first == '+' || first == '-' {
-		return strings.Trim(text[1:], "0123456789 .,()/-") != ""
+// splitsAt returns the delimiter for package formula. The commas of JSON precede negative numbers, which must stay valid.
+func (f *format) splitsAt(column string) string {
+	if f.codec(column).kind == connectors.FieldJSON {
+		return ","
 	}
-	return strings.ContainsRune("=@\t\r\n＝＋－＠", first)
+	return f.Delimiter
+}
+
+func (f *format) unescape(column, cell string) string {
+	if !strings.Contains(cell, "'") || !f.escapes(column) {
+		return cell
+	}
+	return formula.Unescape(cell, f.splitsAt(column))
 }

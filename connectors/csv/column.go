@@ -3,6 +3,7 @@ package csv
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -28,17 +29,39 @@ type column struct {
 	synced bool // the title is neither empty nor repeated
 	old    int  // position in the baseline, or -1
 	lacks  func(rune) bool
-	// saved is the notation that the cells have in this version, and dateLayout the layout of dates in it.
-	// The latter is "" if they have the format of the scope.
+	// saved is the one notation in which this version's cells are read; see learnNotations. dateLayout is the layout of
+	// dates in it, or "" if they have the format of the scope.
 	saved      notation
 	dateLayout string
+	// exact means that the synced cells have exactly the format of the scope. mixed means that a new cell fits only the
+	// other notation. In both cases, a cell is not trusted to be in the saved notation.
+	exact, mixed bool
 }
 
 var (
-	errNotation   = errors.New("can be read in two ways, because the file was saved in another locale's format; write it as the binding's scope.types describes")
-	errShortened  = errors.New("has a number that a spreadsheet has shortened; format the column as text, and enter the number again")
-	errCharacters = errors.New("was edited in a program that replaced some of its characters with question marks; enter them again, and save the file as UTF-8")
+	errNotation  = errors.New("can be read in two ways")
+	errMisfit    = errors.New("does not have the type")
+	errShortened = errors.New("has a number that a spreadsheet has shortened; format the column as text, and enter the number again")
 )
+
+// explain returns the end of a sentence about a cell for which interpret has failed.
+func (c *column) explain(text string, err error) string {
+	const remedy = "correct the cell, or change the column's type in the rules (scope.types)"
+	n, isNumber := reformat.ParseNumber(text, c.saved.european)
+	switch {
+	case errors.Is(err, errShortened):
+		return err.Error()
+	case errors.Is(err, errNotation) && c.mixed:
+		return fmt.Sprintf("%v, because other cells do not have the type %q; correct those first", err, c.name)
+	case errors.Is(err, errNotation):
+		return fmt.Sprintf("%v, and does not show that it has the type %q; %s", err, c.name, remedy)
+	case c.kind == connectors.FieldNumber && isNumber && n.Unit != "" && n.Unit != c.unit:
+		return fmt.Sprintf("%v %q, because it has another unit; %s", err, c.name, remedy)
+	case c.kind == connectors.FieldNumber && isNumber && isCode(text, c.width):
+		return fmt.Sprintf("%v %q, which would drop its leading zero or plus sign; %s", err, c.name, remedy)
+	}
+	return fmt.Sprintf("%v %q; %s", err, c.name, remedy)
+}
 
 // hasNotation reports whether the column has numbers or dates.
 func (c *column) hasNotation() bool { return c.kind == connectors.FieldNumber || c.isDate() }
@@ -47,58 +70,43 @@ func (c *column) isDate() bool {
 	return c.kind == connectors.FieldDate || c.kind == connectors.FieldTime
 }
 
-// shown returns the text that the previous version had in a row.
+// shown returns the text that the previous version had in a row. In a text, every character counts, so a text has only
+// one spelling.
 func (c *column) shown(row *knownRow) string {
-	if text, ok := row.Shown[c.title]; ok {
+	if text, ok := row.Shown[c.title]; ok && (c.hasNotation() || c.kind == connectors.FieldBool) {
 		return text
 	}
 	return row.Cells[c.old]
 }
 
-// keeps reports whether text is the cell that a row of the previous version had, perhaps reformatted.
+// keeps reports whether text is the cell that a row of the previous version had, or what a spreadsheet may make of that.
 func (c *column) keeps(row *knownRow, text string) bool {
-	cell, shown := row.Cells[c.old], c.shown(row)
-	if text == shown {
-		return true
-	}
-	if !c.means(text, cell) {
-		return false
-	}
-	// Each of 7/3/2026 and 3/7/2026 may stand for 2026-07-03, but a change from one to the other is an edit.
-	was, wasDate := reformat.ParseMoment(shown)
-	is, isDate := reformat.ParseMoment(text)
-	return c.hasNotation() || !wasDate || !isDate || !was.HasOpenOrder() || !is.HasOpenOrder() || c.compare(shown, text) != reformat.Edit
-}
-
-func (c *column) compare(before, after string) reformat.Change {
-	return reformat.Compare(c.format.unescape(before), c.format.unescape(after), c.lacks)
+	return text == c.shown(row) || c.means(text, row.Cells[c.old])
 }
 
 // means reports whether text is what a spreadsheet may make of a cell in the format of the scope.
 func (c *column) means(text, cell string) bool {
-	v, valid := c.format.decode(c.title, cell)
-	if !valid || v.IsNull() || !c.hasNotation() {
-		return c.compare(cell, text) != reformat.Edit
+	if v, valid := c.format.decode(c.title, cell); valid && !v.IsNull() && c.hasNotation() && (c.shows(text, false, v) || c.shows(text, true, v)) {
+		return true
 	}
-	_, asAmerican := c.read(text, false, v)
-	_, asEuropean := c.read(text, true, v)
-	switch {
-	case !asAmerican && !asEuropean: // 12.50 may have become a date
-		return c.compare(cell, text) != reformat.Edit
-	case asAmerican && asEuropean && c.saved.known:
-		return c.shows(text, c.saved.european, v)
-	}
-	return c.shows(text, false, v) || c.shows(text, true, v)
+	return reformat.Compare(c.format.unescape(c.title, cell), c.format.unescape(c.title, text), c.lacks) != reformat.Edit
+}
+
+// isWhole reports whether a text cannot be the start of a longer cell in the column's format.
+func (c *column) isWhole(text string) bool {
+	v, valid := c.format.decode(c.title, text)
+	written, err := c.format.encode(c.title, v)
+	return valid && !v.IsNull() && (c.kind == connectors.FieldBool || err == nil && written == text && (c.isDate() || c.places > 1))
 }
 
 // read returns the number or date that a text has in one notation. A year of two digits is close to that of near.
 func (c *column) read(text string, european bool, near value.Value) (value.Value, bool) {
 	if !c.isDate() {
 		n, ok := reformat.ParseNumber(text, european)
-		if !ok || n.Unit == "%" {
+		if !ok || n.Unit != "" && n.Unit != c.unit || isCode(text, c.width) {
 			return value.Null(), false
 		}
-		if c.name == "integer" {
+		if c.isInteger {
 			return parseInteger(n.String())
 		}
 		return value.ParseDecimal(n.String())
@@ -109,10 +117,11 @@ func (c *column) read(text string, european bool, near value.Value) (value.Value
 	}
 	m, parsed := reformat.ParseMoment(text)
 	t, ok := m.Time(european, year, c.zone)
+	ok = ok && parsed && (european || !m.IsDotted())
 	if c.kind == connectors.FieldDate {
-		return value.Date(t), parsed && ok && t.Equal(t.Truncate(24*time.Hour))
+		return value.Date(t), ok && t.Equal(t.Truncate(24*time.Hour))
 	}
-	return value.Time(t), parsed && ok
+	return value.Time(t), ok
 }
 
 // shows reports whether a text has the value v in one notation, apart from digits that a spreadsheet hides.
@@ -129,48 +138,84 @@ func (c *column) shows(text string, european bool, v value.Value) bool {
 	return ok && (hidden == 0 || m.HasClock && hidden > 0 && hidden < m.Precision())
 }
 
-// interpret returns a new or edited text in the format of the scope. before is the cell's previous meaning. A
-// text that does not have the column's type is returned as it is.
+// interpret returns a new or edited text in the format of the scope. before is the cell's previous meaning, and is
+// returned if the text has the same value.
 func (c *column) interpret(text, before string) (string, error) {
-	if reformat.IsShortened(text) && !strings.HasPrefix(c.name, "decimal") && c.format.Access != WriteOnly {
+	if reformat.IsShortened(text) && (c.kind != connectors.FieldNumber || c.isInteger) && c.format.Access != WriteOnly && !c.means(text, before) {
 		return "", errShortened
 	}
+	if !c.hasNotation() && c.kind != connectors.FieldBool {
+		return text, nil // version.record reports a text that is not valid
+	}
+	was, wasValid := c.format.decode(c.title, before)
+	if !wasValid {
+		was = value.Null()
+	}
+	v, err := c.parse(text, was)
+	switch {
+	case err != nil:
+		return "", err
+	case wasValid && v.Equal(was):
+		return before, nil
+	case c.isDeclared(text, v):
+		return text, nil
+	}
+	cell, err := c.format.encode(c.title, v)
+	if err != nil {
+		return "", errMisfit
+	}
+	return cell, nil
+}
+
+// parse returns the truth value, number or date in a text. A text that does not have exactly the format of the scope must
+// have only one reading, or else be in the notation that the rest of the column proves. was is the cell's previous value.
+func (c *column) parse(text string, was value.Value) (value.Value, error) {
 	declared, valid := c.format.decode(c.title, text)
 	if truth, ok := reformat.ParseBool(text); ok && !valid && c.kind == connectors.FieldBool {
-		return c.format.encode(c.title, value.Bool(truth))
+		return value.Bool(truth), nil
 	}
-	if !c.hasNotation() {
-		mended, ok := reformat.Mend(before, text, c.lacks)
-		if !ok {
-			return "", errCharacters
+	if valid && (declared.IsNull() || c.kind == connectors.FieldBool || c.saved == c.notation && !c.mixed) {
+		return declared, nil
+	}
+	if c.kind == connectors.FieldBool {
+		return declared, errMisfit
+	}
+	v, ok := c.read(text, c.saved.european, was)
+	other, otherOK := c.read(text, !c.saved.european, was)
+	isAmbiguous := ok && otherOK && !v.Equal(other)
+	if c.isInteger && !c.saved.known {
+		if isAmbiguous = c.exact && strings.ContainsAny(text, ".,"); !ok { // 1.200 may also be a fraction
+			v, ok = other, otherOK
 		}
-		return mended, nil
 	}
-	if valid && c.saved == c.notation {
-		return text, nil
-	}
-	near, wasValid := c.format.decode(c.title, before)
-	if !wasValid {
-		near = value.Null()
-	}
-	v, asAmerican := c.read(text, false, near)
-	european, asEuropean := c.read(text, true, near)
 	m, _ := reformat.ParseMoment(text)
+	isLocal := c.isDate() && (m.HasOpenOrder() || m.IsDotted())
 	switch {
-	case !asAmerican && !asEuropean:
-		return text, nil
-	case !asAmerican:
-		v = european
-	case !asEuropean || v.Equal(european):
-	case !c.saved.known || c.isDate() && m.Separator != c.saved.separator:
-		return "", errNotation
-	case c.saved.european:
-		v = european
+	case ok && !was.IsNull() && v.Equal(was) && !c.mixed:
+		return v, nil
+	case isAmbiguous && (!c.saved.known || c.mixed || c.exact && !valid):
+		return v, errNotation
+	case valid && (!ok || v.Equal(declared)):
+		return declared, nil
+	case !ok, isLocal && (!c.saved.known || m.Separator != c.saved.separator), isLocal && c.exact && !m.HasCentury():
+		return v, errMisfit
+	case c.isInteger && strings.ContainsAny(text, "eE") && !reformat.IsShortened(text): // a code such as 12E3
+		return v, errMisfit
 	}
-	if valid && declared.Equal(v) {
-		return text, nil
+	return v, nil
+}
+
+// contradicts reports whether a text fits only the notation that the column does not have.
+func (c *column) contradicts(text string) bool {
+	if _, valid := c.format.decode(c.title, text); valid && c.saved == c.notation {
+		return false
 	}
-	return c.format.encode(c.title, v)
+	if m, _ := reformat.ParseMoment(text); !c.saved.known || c.isDate() && m.Separator != c.saved.separator {
+		return false
+	}
+	_, fits := c.read(text, c.saved.european, value.Null())
+	_, fitsOther := c.read(text, !c.saved.european, value.Null())
+	return !fits && fitsOther && !c.isInteger
 }
 
 // display returns a cell in the notation that the file has now, so that the next spreadsheet reads it correctly.
@@ -188,46 +233,53 @@ func (c *column) display(cell string) string {
 	return cell
 }
 
-// hasLost reports whether the text in the file lacks a part of the cell that it stands for. In a text, every
-// character counts: 356,064 may be a list, which 356064 is not.
-func (c *column) hasLost(cell, shown string) bool {
-	if c.kind == connectors.FieldText {
-		return shown != cell
-	}
-	v, valid := c.format.decode(c.title, cell)
-	if !valid || !c.hasNotation() {
-		return c.compare(cell, shown) == reformat.Loss
-	}
-	read, ok := c.read(shown, c.saved.european, v)
-	return !ok || !read.Equal(v)
-}
-
 // tally counts the cells that have their known value in only one notation.
 type tally struct {
 	american, european int
 	cells              int // also those that fit both or neither
-	separator          string
+	// respelled counts the cells that have their known value, but not in the format of the scope. An edit cannot explain those.
+	respelled int
+	separator string
 }
 
-// count adds a cell that had the value v, and has the given text now.
-func (t *tally) count(c *column, text string, v value.Value) {
+// count adds a cell that had the value v, and has the given text now. isUnchanged means that it had that text too.
+func (t *tally) count(c *column, text string, v value.Value, isUnchanged bool) {
 	t.cells++
 	american, european := c.shows(text, false, v), c.shows(text, true, v)
-	if m, _ := reformat.ParseMoment(text); c.isDate() && (american || european) {
-		if t.separator = m.Separator; !m.HasOpenOrder() && c.dateLayout == "" && !c.isDeclared(text, v) {
-			c.dateLayout = c.layoutOf(notation{european: true, separator: m.Separator}, m.Separator != ".")
-		}
+	declared, valid := c.format.decode(c.title, text)
+	m, _ := reformat.ParseMoment(text)
+	switch {
+	case valid && declared.Equal(v):
+		american, european = american || c.notation.known && !c.notation.european, european || c.notation.known && c.notation.european
+	case !american && !european:
+	case c.isDate() && !m.HasOpenOrder() && !m.IsDotted(): // it has only one reading, and proves nothing
+		c.dateLayout = c.layoutOf(notation{})
+	case !valid || isUnchanged:
+		t.respelled++
+	}
+	if c.isDate() && american != european {
+		t.separator = m.Separator
 	}
 	t.vote(american, european)
 }
 
 func (t *tally) add(other tally) {
-	t.american, t.european, t.separator = t.american+other.american, t.european+other.european, cmp.Or(t.separator, other.separator)
+	t.american, t.european, t.respelled = t.american+other.american, t.european+other.european, t.respelled+other.respelled
+	t.separator = cmp.Or(t.separator, other.separator)
 }
 
-// notation returns the notation of the majority, which is not known in a tie.
-func (t *tally) notation() notation {
-	return notation{known: t.american != t.european, european: t.european > t.american, separator: t.separator}
+// vote counts a cell or a column that fits only one of the notations.
+func (t *tally) vote(american, european bool) {
+	if american && !european {
+		t.american++
+	} else if european && !american {
+		t.european++
+	}
+}
+
+// unanimous returns the notation, which is known if it has all votes.
+func (t *tally) unanimous() notation {
+	return notation{known: (t.american > 0) != (t.european > 0), european: t.european > 0, separator: t.separator}
 }
 
 // isDeclared reports whether a text has the value v in the format of the scope.
@@ -236,10 +288,10 @@ func (c *column) isDeclared(text string, v value.Value) bool {
 	return valid && declared.Equal(v)
 }
 
-// layoutOf returns the layout of dates in a notation, or that of ISO 8601, which every spreadsheet reads.
-func (c *column) layoutOf(n notation, iso bool) string {
+// layoutOf returns the layout of dates in a notation. For an unknown one it is that of ISO 8601, which every spreadsheet reads.
+func (c *column) layoutOf(n notation) string {
 	layout := strings.Join([]string{"01", "02", "2006"}, n.separator)
-	if iso {
+	if !n.known {
 		layout = time.DateOnly
 	} else if n.european {
 		layout = strings.Join([]string{"02", "01", "2006"}, n.separator)

@@ -4,21 +4,22 @@
 // text of the key columns, and its revision is a hash of the row. The file is held in memory, and is read
 // again when its size or modification time changes.
 //
-// A file has no transactions, so the connector must decide whether it is complete before it takes a
-// missing row for a deletion; see load.go and pending.go. It has no types either, so a spreadsheet
-// reformats what it saves. The connector therefore keeps the rows of the last version in Env.State, and
-// compares each new version with them; see baseline.go, rekey.go and cells.go.
+// A file has no transactions, so it may be cut off. A missing row is therefore a doubtful deletion, unless the file is
+// marked as complete; see load.go and pending.go. It has no types either, so a spreadsheet reformats what it saves. The
+// connector keeps the rows of the last version in Env.State, compares each new version with them, and marks such changes
+// as doubtful too; see baseline.go, rekey.go and cells.go. The agent asks about both. Time ends no doubt.
 //
 // Rare cases and quirks:
-//   - An outdated save is recognized only by the agent's writes that it undoes. If it undoes another person's save,
-//     or changes the only cell that the agent wrote to a third value, that is an edit. Conversely, setting the
+//   - An outdated save is recognized only by the agent's writes of the last four days that it undoes. If it undoes another
+//     person's save, or changes the only cell that the agent wrote to a third value, that is an edit. Conversely, setting the
 //     agent's last write back by hand is a conflict; restore it to send it.
 //   - In a column without a type, an edited number or date is sent as the spreadsheet wrote it.
 //   - Keys that have become the same text, such as 4.00638E+12, are told apart by their order and their other
 //     cells. If such rows have equal other cells, and are edited and sorted in one save, the edit can reach the
-//     wrong one of them.
+//     wrong one of them. A row keeps its key after an operator has approved the new text.
 //   - If a marker is made and the file is then replaced by one with an older time, both before the agent looks, the
 //     marker confirms the wrong file. An old marker also counts as new after the agent's data directory is lost.
+//     A marker does not answer a question about missing rows that is older than the agent's start.
 //   - Rows between two stray quotes are noticed only if one of them was synced before. Conversely, removing a row
 //     whose key starts a line of another row's cell holds both, until you change that cell.
 //   - A text with a NUL character is not written, and holds its field. A row that equals the header cannot be
@@ -31,13 +32,13 @@
 //     can be delayed by two minutes.
 //   - The rows of the last complete file are stored in the agent's data directory, and for four days also the
 //     values that the agent has replaced. After that is lost, rows that were removed meanwhile are held as
-//     record.not_found instead of being deleted, and damage that is still in the file counts as an edit.
-//   - Writes through a handle that another program opened before the rename are lost.
+//     record.not_found instead of being deleted, damage that is still in the file counts as an edit, and the
+//     replaced files (see replaced.go) are neither merged nor removed.
 //   - A symbolic link is not written. ISO-2022 and EBCDIC are not supported.
 //   - Certifying needs entente-certify.csv with the line id,title, and the scope settings generate_key=true and
 //     complete=atomic.
 //
-// Within connectors, it may import connectors, kit/..., reformat, sheet and volume.
+// Within connectors, it may import connectors, kit/..., formula, reformat, sheet and volume.
 package csv
 
 import (
@@ -93,7 +94,7 @@ type Scope struct {
 	LineEnding   string            `yaml:"line_ending" enum:"crlf,lf,cr" doc:"line ending of new rows; default that of the first line, or crlf"`
 	OpenEnded    bool              `yaml:"open_ended" doc:"never wait with a last line that lacks a line ending, even if it looks cut off"`
 	KeepFormulas bool              `yaml:"keep_formulas" doc:"do not put an apostrophe before text that a spreadsheet would run as a formula"`
-	Complete     string            `yaml:"complete" enum:"auto,marker,atomic" doc:"how a complete file is recognized: by inspecting it, by a file NAME.done that is written after it, or because it is always renamed into place; default auto"`
+	Complete     string            `yaml:"complete" enum:"auto,marker,atomic" doc:"how a complete file is recognized: by inspecting it and asking about missing rows, by a file NAME.done that is written after it, or because it is always renamed into place; default auto"`
 	Settle       time.Duration     `yaml:"settle" doc:"with complete: auto, how long a file must stay unchanged before it is read; at most 1m; default 5s"`
 }
 
@@ -232,7 +233,7 @@ func parseScope(system string, s Scope) (*format, error) {
 		{strings.Trim(f.File, ".") == "" || strings.ContainsAny(f.File, "/\\\x00") || patternErr != nil, "file", "name a file or a pattern, without a directory"},
 		{f.isPattern() && f.Access != ReadOnly, "access", "a pattern can only be read, because the next file would undo every write"},
 		{slices.Contains(f.Key, "") || hasDuplicates(f.Key), "key", "name each key column once"},
-		{f.GenerateKey && (len(f.Key) > 1 || f.Types[f.Key[0]] != ""), "generate_key", "needs a single key column without a type"},
+		{f.GenerateKey && (len(f.Key) > 1 || cmp.Or(f.Types[f.Key[0]], "text") != "text"), "generate_key", "needs a single key column without a type"},
 		{len(f.Columns) == 0 && (f.NoHeader || f.Access == WriteOnly), "columns", "is required with no_header and with access: write_only"},
 		{len(f.Columns) > 0 && slices.ContainsFunc(f.Key, func(k string) bool { return !slices.Contains(f.Columns, k) }), "columns", "must include the key columns"},
 		{hasDuplicates(f.Columns), "columns", "name each column once"},

@@ -41,7 +41,9 @@ func TestNoPrefixOfAFileChangesARow(t *testing.T) {
 			t.Errorf("%q deletes rows: %s", threeRows[:n], listed)
 		}
 		for key, name := range map[connectors.Key]string{"1": "a", "2": "b\nc", "3": "d"} {
-			if rec, err := f.read(key); err != nil {
+			if rec, err := f.read(key); strings.Contains(listed, "?"+string(key)) {
+				wantError(t, err, connectors.ClassNotFound, "no row")
+			} else if err != nil {
 				wantError(t, err, connectors.ClassInvalid, "may be cut off")
 			} else if rec.Fields["name"].AsText() != name {
 				t.Errorf("%q changes row %s to %v", threeRows[:n], key, rec.Fields)
@@ -68,25 +70,27 @@ func TestDeletions(t *testing.T) {
 	f := newFixture(t, csv.Scope{}, "id\n1\n2\n3\n4\n5\n")
 	f.wantChanges("1 2 3 4 5")
 	f.put("data.csv", "id\n2\n3\n4\n5\n")
-	f.wantChanges("-1")
+	f.wantChanges("?1")
 	f.put("data.csv", "id\n3\n4\n5\n")
 	f.restart()
-	f.wantChanges("-1 -2 3 4 5")
+	f.wantChanges("3 4 5 ?1 ?2")
 	check(t, f.object.(connectors.Acker).Ack(t.Context(), f.cursor))
 	f.restart()
 	f.wantChanges("3 4 5")
 
 	f.put("data.csv.done", "")
 	f.put("data.csv", "id\n3\n4\n")
-	f.wantChanges("5")
-	f.wantHeld("5", "touch data.csv.done")
+	f.wantChanges("?5")
+	f.ahead = 30 * 24 * time.Hour
+	f.wantChanges("")
 	f.put("data.csv.done", "")
 	f.wantChanges("-5")
+	check(t, f.object.(connectors.Acker).Ack(t.Context(), f.cursor))
 
 	f.scope.Complete = csv.CompleteAtomic
 	f.restart()
 	f.put("data.csv", "id\n3\n")
-	f.wantChanges("-4 -5 3")
+	f.wantChanges("-4 3")
 	f.put("data.csv", "id\n")
 	_, err := f.changes()
 	wantError(t, err, connectors.ClassUnavailable, "no rows any more")
@@ -105,7 +109,7 @@ func TestOnlyATableThatSyncsStoresItsKeys(t *testing.T) {
 	f.wantChanges("ann@example.org bob@example.org")
 	f.put("data.csv", "id\nbob@example.org\n")
 	f.restart()
-	f.wantChanges("-ann@example.org bob@example.org")
+	f.wantChanges("?ann@example.org bob@example.org")
 }
 
 func TestMarker(t *testing.T) {
@@ -136,7 +140,7 @@ func TestBadRowsAreHeld(t *testing.T) {
 			f.wantChanges("1 2 3")
 			f.put("data.csv", "id,n\n1,1\n"+row+"\n3,3\n")
 			for range 2 {
-				if got, err := f.changes(); err != nil || !strings.Contains(got, "2") || strings.Contains(got, "-") {
+				if got, err := f.changes(); err != nil || !strings.Contains(got, "2") || strings.ContainsAny(got, "-?") {
 					t.Fatalf("changes = %q, %v", got, err)
 				}
 				_, err := f.read("2")
@@ -320,9 +324,16 @@ func TestTypes(t *testing.T) {
 		{"ref", "a,b", value.Text(`"a,b"`), ""},
 		{"text", "'=1+cmd|x", value.Text("=1+cmd|x"), ""},
 		{"text", "''@x", value.Text("'@x"), ""},
-		{"text", "' -2+x", value.Text(" -2+x"), ""},
+		{"text", " '-2+x", value.Text(" -2+x"), ""},
 		{"text", "'tis", value.Text("'tis"), ""},
-		{"text", "+49 (30) 12-3", value.Text("+49 (30) 12-3"), ""},
+		{"text", "'+49-30-1234", value.Text("+49-30-1234"), ""},
+		{"text", `"a;'=SUM(A1);"`, value.Text("a;=SUM(A1);"), ""},
+		{"text", "-5", value.Text("-5"), ""},
+		{"integer", "815", value.Int(815), "00815"},
+		{"integer 00000", "00815", value.Int(815), "0815"},
+		{"decimal 0,00 €", "-12,50 €", decimal("-12.5"), "3,00 £"},
+		{"decimal $0.00", "-$12.50", decimal("-12.5"), "3.00 €"},
+		{"decimal 0.00", "12.50", decimal("12.5"), "$3.00"},
 	} {
 		t.Run(c.kind, func(t *testing.T) {
 			f := newFixture(t, csv.Scope{Delimiter: ";", TimeZone: "Europe/Berlin", Types: map[string]string{"x": c.kind}}, "id;x\n1;\n")

@@ -27,9 +27,8 @@ func TestMarkerConfirmsOneVersion(t *testing.T) {
 			f.clock = f.clock.Add(-time.Minute) // as with cp -p
 			f.put("data.csv", c.later)
 			for range 2 {
-				_, err := f.read("2")
-				if err == nil || !strings.Contains(err.Error(), "data.csv.done") {
-					t.Fatalf("read = %v, want it to wait for a marker", err)
+				if got, err := f.changes(); err != nil || !strings.Contains(got, "?2") {
+					t.Fatalf("changes = %q, %v; want a doubtful deletion", got, err)
 				}
 				f.restart()
 			}
@@ -70,7 +69,7 @@ func TestSwallowedRowsAreHeld(t *testing.T) {
 			f.wantChanges("1 2 3 4")
 			f.put("data.csv", c.bad)
 			for range 2 {
-				if got, err := f.changes(); err != nil || strings.Contains(got, "-") {
+				if got, err := f.changes(); err != nil || strings.ContainsAny(got, "-?") {
 					t.Fatalf("changes = %q, %v", got, err)
 				}
 				for _, key := range []connectors.Key{"1", "2", "3"} {
@@ -90,7 +89,7 @@ func TestCellMayLookLikeRows(t *testing.T) {
 	f := newFixture(t, csv.Scope{}, "id,n\n1,\"a\n2,b\"\n2,b\n3,c\n4,d\n")
 	f.wantChanges("1 2 3 4")
 	f.put("data.csv", "id,n\n1,\"a\n2,b\"\n2,b\n4,d\n")
-	f.wantChanges("-3")
+	f.wantChanges("?3")
 	check(t, f.write(connectors.Write{Kind: connectors.WriteDelete, Key: "2"}))
 	f.wantChanges("-2")
 }

@@ -87,7 +87,7 @@ func (f *fixture) wantContent(want string) {
 	}
 }
 
-// changes returns the listed keys, with a minus sign for a deletion.
+// changes returns the listed keys, with a minus sign for a deletion, and a question mark for a doubtful one.
 func (f *fixture) changes() (string, error) {
 	var keys []string
 	for more := true; more; {
@@ -96,7 +96,9 @@ func (f *fixture) changes() (string, error) {
 			return "", err
 		}
 		for _, item := range page.Items {
-			if item.Deleted != nil {
+			if item.Deleted != nil && item.Deleted.Doubtful {
+				item.Key = "?" + item.Key
+			} else if item.Deleted != nil {
 				item.Key = "-" + item.Key
 			}
 			keys = append(keys, string(item.Key))
@@ -131,7 +133,7 @@ func (f *fixture) wantHeld(key connectors.Key, phrase string) {
 	wantError(f.t, err, connectors.ClassInvalid, phrase)
 }
 
-// wantRow compares the fields of a row, which are written as name=value and followed by the stale ones.
+// wantRow compares the fields of a row, which are written as name=value and followed by the stale and the doubtful ones.
 func (f *fixture) wantRow(key connectors.Key, want string) {
 	f.t.Helper()
 	rec, err := f.read(key)
@@ -146,6 +148,9 @@ func (f *fixture) wantRow(key connectors.Key, want string) {
 	}
 	for _, name := range slices.Sorted(slices.Values(rec.Stale)) {
 		got = append(got, "stale:"+name)
+	}
+	for _, name := range slices.Sorted(slices.Values(rec.Doubtful)) {
+		got = append(got, "doubtful:"+name)
 	}
 	if strings.Join(got, " ") != want {
 		f.t.Fatalf("row %s is %q, want %q", key, strings.Join(got, " "), want)

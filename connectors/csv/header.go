@@ -43,6 +43,21 @@ func (t *table) ReadHeader(ctx context.Context) (columns []connectors.FieldSchem
 	return columns, t.Key, nil
 }
 
+// DetectTypes returns the types that ProposeScope finds for the columns that are not text, if no pact needs others.
+func (t *table) DetectTypes(ctx context.Context) (map[string]string, error) {
+	s, err := t.peek(ctx)
+	if err != nil {
+		return nil, t.classify("read "+t.File, err)
+	}
+	p, types := newProposal(s, ""), map[string]string{}
+	for _, name := range p.names {
+		if spec := p.proposeType(name, ""); spec != "" && !slices.Contains(t.Key, name) {
+			types[name] = spec
+		}
+	}
+	return types, nil
+}
+
 // uniqueNames returns the names that are neither empty nor repeated.
 func uniqueNames(names []string) (unique []string) {
 	for i, name := range names {
@@ -81,6 +96,17 @@ func (t *table) peek(ctx context.Context) (*sheet.Sheet, error) {
 		dialect.Charset = sheet.Detect(content)
 	}
 	parsed, err := sheet.Parse(content, dialect)
+	line := sheet.MisplacedHeader(content, dialect)
+	if line == 0 && len(t.given.Key) == 0 && (err != nil || !slices.Contains(parsed.Columns, t.Key[0])) {
+		dialect.Key = nil
+		line = sheet.MisplacedHeader(content, dialect)
+	}
+	if line != 0 && err == nil {
+		return nil, t.env.BadSetting("scope.file", "%s %s; its first line gives the columns %.60q", info.Name, describeTitle(line), uniqueNames(parsed.Columns))
+	}
+	if line != 0 {
+		return nil, t.env.BadSetting("scope.file", "%s %s", info.Name, describeTitle(line))
+	}
 	if err != nil {
 		return nil, t.env.BadSetting("scope.file", "%s %v", info.Name, err)
 	}

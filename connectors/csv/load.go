@@ -49,6 +49,14 @@ type table struct {
 	serial  int       // counts the versions
 	// deleted has the keys whose deletion the agent has not acknowledged, with the serial that lacked them.
 	deleted map[connectors.Key]int
+	// doubted has the missing keys that were listed as doubtful, so that a marker can still confirm them.
+	doubted map[connectors.Key]bool
+	journal journal
+	// written is the file that the agent wrote last. outdated is the checksum of the last save that it has merged.
+	written  volume.Info
+	outdated string
+	// growing means that a program seems to be appending rows, so that the file may never settle.
+	growing bool
 	// seen is the file's latest Info, which was first seen at seenAt on the local clock.
 	seen   volume.Info
 	seenAt time.Time
@@ -64,7 +72,8 @@ type table struct {
 
 func newTable(c *connection, f *format, name string) *table {
 	return &table{
-		format: f, directory: c.directory, run: rand.Text(), busy: make(chan struct{}, 1), deleted: map[connectors.Key]int{},
+		format: f, directory: c.directory, run: rand.Text(), busy: make(chan struct{}, 1),
+		deleted: map[connectors.Key]int{}, doubted: map[connectors.Key]bool{},
 		// The keys of another file, or of other key columns, are no evidence of deletions.
 		stateKey: "csv-" + sqlkit.Digest(append([]string{name, c.env.URL, f.File}, f.Key...)...),
 	}
@@ -110,6 +119,12 @@ func (t *table) load(ctx context.Context) error {
 	if err := t.loadState(); err != nil {
 		return err
 	}
+	switch err := t.mergeReplaced(ctx); {
+	case errors.Is(err, volume.ErrChanged):
+		return waiting(t.File, "is still being written")
+	case err != nil:
+		return err
+	}
 	info, err := t.locate(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		return t.loadMissing(ctx)
@@ -127,12 +142,16 @@ func (t *table) load(ctx context.Context) error {
 		err = t.read(ctx, info)
 	}
 	if errors.Is(err, volume.ErrChanged) {
+		t.growing = true
 		return waiting(info.Name, "is still being written")
 	}
 	if err != nil {
 		return err
 	}
 	c := t.comparison(t.saved, info)
+	if c.confirmed {
+		t.confirmDeletions()
+	}
 	if !t.saved.isDue(c) {
 		return nil
 	}
@@ -141,6 +160,18 @@ func (t *table) load(ctx context.Context) error {
 		return err
 	}
 	return t.accept(v)
+}
+
+// confirmDeletions has the doubtful deletions listed again, without the doubt.
+func (t *table) confirmDeletions() {
+	if len(t.doubted) == 0 {
+		return
+	}
+	t.serial++
+	for key := range t.doubted {
+		t.deleted[key] = t.serial
+	}
+	clear(t.doubted)
 }
 
 func (t *table) comparison(old *baseline, info volume.Info) comparison {
@@ -193,7 +224,7 @@ func (t *table) loadMissing(ctx context.Context) error {
 // read reads the file that info describes, and accepts it if it is complete.
 func (t *table) read(ctx context.Context, info volume.Info) error {
 	sameInfo := t.current != nil && t.current.info == info
-	if !sameInfo && t.Complete == CompleteAuto {
+	if !sameInfo && t.Complete == CompleteAuto && !t.hasOnlyGrown(ctx, info) {
 		if err := connectors.Sleep(ctx, time.Until(t.seenAt.Add(t.Settle))); err != nil {
 			return err
 		}
@@ -207,17 +238,19 @@ func (t *table) read(ctx context.Context, info volume.Info) error {
 		return err
 	}
 	if !sameInfo || !bytes.Equal(content, t.current.content) {
-		old, err := t.baselineFor(content)
-		if err != nil {
-			return err
-		}
-		c := t.comparison(old, info)
+		c := t.comparison(t.baselineFor(content), info)
+		c.outdated = t.outdated != "" && t.outdated == checksum(content)
 		v, err := t.parseVersion(info, content, c)
 		if err != nil {
 			return err
 		}
 		if err := t.checkComplete(v, c); err != nil {
 			return err
+		}
+		if v.sum != c.old.Sum {
+			if err := t.supersedeReplaced(v.sum); err != nil {
+				return err
+			}
 		}
 		if err := t.accept(v); err != nil {
 			return err
@@ -227,31 +260,35 @@ func (t *table) read(ctx context.Context, info volume.Info) error {
 	return nil
 }
 
-// baselineFor returns the saved baseline. It includes the last write if content is its result, but was not
-// accepted because of a crash or a lost response.
-func (t *table) baselineFor(content []byte) (*baseline, error) {
-	encoded, err := t.env.State.Get(t.writtenKey())
-	if err != nil {
-		return nil, err
+// hasOnlyGrown reports whether a program that keeps appending has added whole lines to the current version. Such a file lacks
+// nothing, and need not settle.
+func (t *table) hasOnlyGrown(ctx context.Context, info volume.Info) bool {
+	if !t.growing || t.current == nil {
+		return false
 	}
-	var w ownWrite
-	if json.Unmarshal(encoded, &w) == nil && w.Sum != t.saved.Sum && w.Sum == checksum(content) {
-		return t.saved.with(&w), nil
-	}
-	return t.saved, nil
+	content, err := t.volume.Read(ctx, info)
+	t.growing = err == nil && bytes.HasPrefix(content, t.current.content) && bytes.HasSuffix(content, []byte("\n"))
+	return t.growing
 }
 
-// checkComplete fails if a well-formed file may lack so many rows that none of it should be synced.
+// baselineFor returns the saved baseline. It includes the last write if content is its result, but was not
+// accepted because of a crash or a lost response.
+func (t *table) baselineFor(content []byte) *baseline {
+	if w := &t.journal.ownWrite; w.Sum != "" && w.Sum != t.saved.Sum && w.Sum == checksum(content) {
+		return t.saved.with(w)
+	}
+	return t.saved
+}
+
+// checkComplete fails if none of a well-formed file should be synced yet.
 func (t *table) checkComplete(v *version, c comparison) error {
 	marker := v.info.Name + markerSuffix
 	switch {
 	case v.sum == c.old.Sum || c.confirmed:
-	case len(v.sheet.Rows) == 0 && len(c.old.Keys) > len(v.next.Pending)-v.cutRows:
-		return waiting(v.info.Name, "has no rows any more (to confirm that all were deleted, create %s)", marker)
 	case t.Complete == CompleteMarker:
 		return waiting(v.info.Name, "is not marked as complete by a newer file %s", marker)
-	case v.cutRows > maxCutRows:
-		return waiting(v.info.Name, "lacks %d rows, including its last, and may be cut off (to confirm that it is complete, create %s)", v.cutRows, marker)
+	case t.Complete == CompleteAtomic && len(v.sheet.Rows) == 0 && len(c.old.Keys) > 0:
+		return waiting(v.info.Name, "has no rows any more (to confirm that all were deleted, create %s)", marker)
 	}
 	return nil
 }
@@ -293,9 +330,6 @@ func (t *table) readMarker(ctx context.Context, name string) error {
 	return nil
 }
 
-// writtenKey is the key in Env.State of the ownWrite whose result is not saved yet.
-func (t *table) writtenKey() string { return t.stateKey + "-written" }
-
 // accept makes v the current version, and notes which keys changed or were deleted.
 func (t *table) accept(v *version) error {
 	serial, deleted, old := t.serial+1, maps.Clone(t.deleted), cmp.Or(t.current, &version{})
@@ -315,7 +349,8 @@ func (t *table) accept(v *version) error {
 	for key, e := range v.entries {
 		delete(deleted, key)
 		e.changed = serial
-		if was, ok := old.entries[key]; ok && was.problem == e.problem && (old.header == v.header && was.known == e.known || old.revision(was) == v.revision(e)) {
+		was, ok := old.entries[key]
+		if ok && was.problem == e.problem && maps.Equal(was.misfits, e.misfits) && (old.header == v.header && was.known == e.known || old.revision(was) == v.revision(e)) {
 			e.changed = was.changed
 		}
 		v.entries[key] = e
@@ -327,6 +362,8 @@ func (t *table) accept(v *version) error {
 	if err := t.saveState(v.next, deleted); err != nil {
 		return err
 	}
+	maps.Copy(t.doubted, v.doubted)
+	maps.DeleteFunc(t.doubted, func(key connectors.Key, _ bool) bool { _, isBack := v.entries[key]; return isBack })
 	t.current, t.serial = v, serial
 	return nil
 }
@@ -339,6 +376,9 @@ func (t *table) loadState() error {
 	if err != nil {
 		return err
 	}
+	if err := t.loadJournal(); err != nil {
+		return err
+	}
 	t.saved = &baseline{}
 	if encoded != nil && gob.NewDecoder(bytes.NewReader(encoded)).Decode(t.saved) != nil {
 		t.env.Log.Warn("the stored copy of a file's rows is damaged; rows that were removed meanwhile are held instead of deleted", "file", t.File)
@@ -346,6 +386,9 @@ func (t *table) loadState() error {
 	}
 	for _, key := range t.saved.Deleted {
 		t.deleted[key] = 1
+		if t.Complete != CompleteMarker {
+			t.doubted[key] = true
+		}
 	}
 	return nil
 }

@@ -20,27 +20,27 @@ var (
 	// keyName matches the titles of columns that usually identify a row, and codeName those of other columns
 	// whose digits are no quantity. amountName matches those whose whole numbers may get decimal places.
 	keyName    = regexp.MustCompile(`(?i)(^|[^\pL])(id|key|sku|code|no|n°|r[eé]f|r[eé]f[eé]rence|num[eé]ro|ean|gtin|isbn|e-?mail)($|[^\pL])|(nr\.?|number|nummer)$|(?-i:\p{Ll}I[dD]$)`)
-	codeName   = regexp.MustCompile(`(?i)zip|post|plz|phone|t[eé]l|fax|mobil|iban|account|konto|barcode|upc|(^|[^\pL])cp$`)
+	codeName   = regexp.MustCompile(`(?i)zip|post|plz|phone|t[eé]l|fax|mobil|iban|account|konto|barcode|upc|version|revision|release|(^|[^\pL])cp$`)
 	amountName = regexp.MustCompile(`(?i)pri[cx]|preis|cost|kost|amount|betrag|montant|total|summe|weight|gewicht|poids|rate`)
-	zeroPadded = regexp.MustCompile(`^(\+|0\d)`)
 	// commaPlaces matches a decimal comma and its places.
 	commaPlaces = regexp.MustCompile(`,\d+`)
+	needsQuotes = regexp.MustCompile(`[^\w./=,-]`)
 )
 
 // ProposeScope inspects the file, and returns the keys that its scope lacks, as they are written in a binding:
 // delimiter, encoding, key and types/COLUMN. It also returns the fields under the completed scope, and notes
-// for the user about what the file leaves open. Like ReadHeader, it neither waits nor stores anything.
+// for the user: the type of each column, and what the file leaves open. Like ReadHeader, it neither waits nor stores anything.
 //
 // types has the type that a pact needs for a column, without a format, and key has the columns of the pact's key.
-// Both may be nil. It is a connectors.BadSetting if no column can be the key.
-func (t *table) ProposeScope(ctx context.Context, types map[string]string, key []string) (
+// Both may be nil. flag precedes KEY=VALUE in the notes, such as "--scope ". It is a connectors.BadSetting if no column can be the key.
+func (t *table) ProposeScope(ctx context.Context, types map[string]string, key []string, flag string) (
 	scope map[string]string, schema connectors.Schema, notes []string, err error,
 ) {
 	s, err := t.peek(ctx)
 	if err != nil {
 		return nil, schema, nil, t.classify("read "+t.File, err)
 	}
-	p := newProposal(s)
+	p := newProposal(s, flag)
 	p.proposeDialect(t.given)
 	completed := t.given
 	if len(completed.Key) == 0 {
@@ -67,13 +67,35 @@ func (t *table) ProposeScope(ctx context.Context, types map[string]string, key [
 		}
 	}
 	if t.TimeZone == "" && slices.ContainsFunc(slices.Collect(maps.Values(p.scope)), func(s string) bool { return strings.HasPrefix(s, "datetime ") }) {
-		p.note("times without an offset count as UTC; if they are local, set time_zone, as in --scope time_zone=Europe/Berlin")
+		p.note("times without an offset count as UTC; if they are local, name their zone, as in %s", p.setting("time_zone", "Europe/Berlin"))
 	}
 	f, err := parseScope(t.env.Name, completed)
 	if err != nil {
 		return nil, schema, nil, err
 	}
-	return p.scope, f.schema(p.names), p.notes, nil
+	return p.scope, f.schema(p.names), append([]string{p.describeColumns(f)}, p.notes...), nil
+}
+
+// describeColumns returns a note with the type and the format of each column.
+func (p *proposal) describeColumns(f *format) string {
+	columns := lists.Map(p.names, func(name string) string {
+		if slices.Contains(f.Key, name) {
+			return fmt.Sprintf("%q: %s (key)", name, f.codec(name).name)
+		}
+		return fmt.Sprintf("%q: %s", name, f.codec(name).name)
+	})
+	return fmt.Sprintf("the columns of %s are read as %s. A cell that does not fit waits in the inbox; to choose another type, add %s",
+		f.File, strings.Join(columns, "; "), p.setting("types/COLUMN", "text"))
+}
+
+// setting returns the arguments that set a key of the scope.
+func (p *proposal) setting(key, text string) string {
+	flag, prefix, _ := strings.Cut(p.flag, " ")
+	argument := prefix + key + "=" + text
+	if needsQuotes.MatchString(argument) {
+		argument = "'" + strings.ReplaceAll(argument, "'", `'\''`) + "'"
+	}
+	return flag + " " + argument
 }
 
 // proposal collects the result of ProposeScope.
@@ -87,18 +109,28 @@ type proposal struct {
 	// lists has the columns whose commas may separate values; see possibleLists.
 	lists []string
 
+	flag  string // see ProposeScope
 	scope map[string]string
 	notes []string
 }
 
-func newProposal(s *sheet.Sheet) *proposal {
-	p := &proposal{sheet: s, names: uniqueNames(s.Columns), cells: map[string][]string{}, scope: map[string]string{}}
+func newProposal(s *sheet.Sheet, flag string) *proposal {
+	p := &proposal{sheet: s, names: uniqueNames(s.Columns), cells: map[string][]string{}, flag: flag, scope: map[string]string{}}
+	rows := make([][]string, len(s.Rows))
 	for i := range s.Rows {
-		if s.Rows[i].Problem != "" {
-			continue
+		if s.Rows[i].Problem == "" {
+			rows[i] = s.Cells(&s.Rows[i])
 		}
-		p.rows++
-		for column, cell := range s.Cells(&s.Rows[i]) {
+	}
+	for _, i := range findTotals(rows, func(int) bool { return true }) {
+		rows[i] = nil
+		p.note("line %d looks like a line of totals; it is not synced, and waits in the inbox", s.Rows[i].Line)
+	}
+	for _, cells := range rows {
+		if cells != nil {
+			p.rows++
+		}
+		for column, cell := range cells {
 			if cell = strings.TrimSpace(cell); cell != "" {
 				p.cells[s.Columns[column]] = append(p.cells[s.Columns[column]], cell)
 			}
@@ -155,20 +187,6 @@ func (p *proposal) possibleLists() (names []string) {
 	return names
 }
 
-// vote counts a cell or a column that fits only one of the notations.
-func (t *tally) vote(american, european bool) {
-	if american && !european {
-		t.american++
-	} else if european && !american {
-		t.european++
-	}
-}
-
-// unanimous returns the notation, which is known if it has all votes.
-func (t *tally) unanimous() notation {
-	return notation{known: (t.american > 0) != (t.european > 0), european: t.european > 0}
-}
-
 func (p *proposal) note(format string, args ...any) {
 	p.notes = append(p.notes, fmt.Sprintf(format, args...))
 }
@@ -179,14 +197,14 @@ func (p *proposal) proposeDialect(given Scope) {
 	if name := delimiterName(p.sheet.Delimiter); given.Delimiter == "" {
 		p.scope["delimiter"] = name
 		if p.sheet.Rival != "" {
-			p.note("the delimiter may be %q instead of %q; if so, add --scope delimiter='%[1]s'", delimiterName(p.sheet.Rival), name)
+			p.note("the delimiter may be %q instead of %q; if so, add %s", delimiterName(p.sheet.Rival), name, p.setting("delimiter", delimiterName(p.sheet.Rival)))
 		}
 	}
 	if charset := p.sheet.Charset; given.Encoding == "" {
 		p.scope["encoding"] = charset.Name()
 		if !charset.IsUnicode() {
 			p.note("the file is not in Unicode, and is read as %s (Western European); if its letters are others, "+
-				"add their encoding, as in --scope encoding=windows-1250", charset.Name())
+				"add their encoding, as in %s", charset.Name(), p.setting("encoding", "windows-1250"))
 		}
 	}
 }
@@ -205,13 +223,13 @@ func (p *proposal) proposeKey(system string, wanted []string, generated bool) (k
 	case len(named) > 0:
 		key = named[:1]
 		if len(named) > 1 {
-			p.note("the key is %q, but %q may identify a row too; to choose, add --scope key=COLUMN", named[0], named[1:])
+			p.note("the key is %q, but %q may identify a row too; to choose, add %s", named[0], named[1:], p.setting("key", "COLUMN"))
 		}
 	case len(unique) > 0 && (unique[0] == p.names[0] || len(unique) == 1):
 		key = unique[:1]
-		p.note("the key is %q, only because its values are unique now; if they can change or repeat, add --scope key=COLUMN", key[0])
+		p.note("the key is %q, only because its values are unique now; if they can change or repeat, add %s", key[0], p.setting("key", "COLUMN"))
 	default:
-		return nil, connectors.BadSetting(system, "scope.key", "no column clearly identifies a row; choose one or several of %.60q, as in --scope key=A,B", p.names)
+		return nil, connectors.BadSetting(system, "scope.key", "no column clearly identifies a row; choose one or several of %.60q, as in %s", p.names, p.setting("key", "A,B"))
 	}
 	p.scope["key"] = strings.Join(key, ",")
 	return key, nil
@@ -219,7 +237,7 @@ func (p *proposal) proposeKey(system string, wanted []string, generated bool) (k
 
 func isNumber(cell string, european bool) bool {
 	n, ok := reformat.ParseNumber(cell, european)
-	return ok && n.Unit != "%" && !strings.ContainsAny(cell, "eE") && !zeroPadded.MatchString(cell)
+	return ok && n.Unit != "%" && !strings.ContainsAny(cell, "eE") && !isCode(cell, 1)
 }
 
 func isDate(cell string, european bool) bool {
@@ -288,17 +306,21 @@ func (p *proposal) numberType(name, wanted string, american, european bool) stri
 	if wanted == "" && (long || codeName.MatchString(name) || keyName.MatchString(name)) {
 		return ""
 	}
+	prefix, suffix, sameUnit := commonUnit(cells)
 	switch {
+	case !sameUnit:
+		p.note("column %q stays text, because its numbers have different units", name)
+		return ""
 	case slices.Contains(p.lists, name):
 		p.note("column %q stays text, because its commas may separate the values of a list; "+
-			"if they are decimal commas, add --scope 'types/%[1]s=decimal 0,'", name)
+			"if they are decimal commas, add %s", name, p.setting("types/"+name, "decimal 0,"))
 		return ""
 	case american != european:
 	case p.numbers.known:
 		european = p.numbers.european
 	case marked:
 		p.note("column %q stays text, because its numbers may have a decimal point or a decimal comma; "+
-			"add --scope 'types/%[1]s=decimal 0.' or 'types/%[1]s=decimal 0,'", name)
+			"add %s or %s", name, p.setting("types/"+name, "decimal 0."), p.setting("types/"+name, "decimal 0,"))
 		return ""
 	default:
 		european = p.sheet.Delimiter == ";" // only for what the agent writes
@@ -307,18 +329,57 @@ func (p *proposal) numberType(name, wanted string, american, european bool) stri
 	if european {
 		point = ","
 	}
-	places, whole := -1, true
+	places, whole, fractions := -1, true, map[string]bool{}
 	for _, cell := range cells {
 		_, fraction, found := strings.Cut(cell, point)
 		digits := len(fraction) - len(strings.TrimLeft(fraction, "0123456789"))
 		if whole = whole && !found; places < 0 || digits < places {
 			places = digits
 		}
+		fractions[fraction[:digits]] = true
 	}
-	if whole && (wanted == "integer" || wanted == "" && !amountName.MatchString(name)) {
-		return "integer"
+	isAmount := amountName.MatchString(name) || prefix+suffix != ""
+	if whole && (wanted == "integer" || wanted == "" && !isAmount) {
+		return strings.TrimSuffix("integer "+prefix+"0"+suffix, " 0")
 	}
-	return "decimal 0" + point + strings.Repeat("0", max(places, 0))
+	spec := "decimal " + prefix + "0" + point + strings.Repeat("0", max(places, 0)) + suffix
+	if wanted == "" && !isAmount && hasMeaningfulZeros(lists.SortedKeys(fractions)) {
+		p.note("column %q stays text, because its last zeros may count, as in the versions 1.1 and 1.10; if it has numbers, add %s", name, p.setting("types/"+name, spec))
+		return ""
+	}
+	return spec
+}
+
+// commonUnit returns the currency symbol that precedes or follows the numbers, with its space. same is false if there are several.
+func commonUnit(cells []string) (prefix, suffix string, same bool) {
+	for _, cell := range cells {
+		unit := unitOf(cell)
+		before, after, _ := strings.Cut(cell, unit)
+		switch isSuffix := strings.ContainsAny(before, "0123456789"); {
+		case unit == "" || unit == unitOf(prefix+suffix):
+		case prefix+suffix != "":
+			return "", "", false
+		case isSuffix && before != strings.TrimSpace(before):
+			suffix = " " + unit
+		case isSuffix:
+			suffix = unit
+		case after != strings.TrimSpace(after):
+			prefix = unit + " "
+		default:
+			prefix = unit
+		}
+	}
+	return prefix, suffix, true
+}
+
+// hasMeaningfulZeros reports whether one of the fractions ends with a zero that is no padding, because another is shorter.
+func hasMeaningfulZeros(fractions []string) bool {
+	fractions = slices.DeleteFunc(fractions, func(fraction string) bool { return fraction == "" })
+	if len(fractions) == 0 {
+		return false
+	}
+	shortest := slices.MinFunc(fractions, func(a, b string) int { return len(a) - len(b) })
+	return slices.ContainsFunc(fractions, func(fraction string) bool { return len(fraction) > len(shortest) && strings.HasSuffix(fraction, "0") })
 }
 
 func (p *proposal) dateType(name, wanted string, american, european bool) string {
@@ -334,7 +395,13 @@ func (p *proposal) dateType(name, wanted string, american, european bool) string
 	if len(moments) == 0 || slices.ContainsFunc(moments, (*reformat.Moment).HasOffset) {
 		return kind
 	}
-	day, month, separator := "DD", "MM", moments[0].Separator
+	local := lists.Filter(moments, func(m *reformat.Moment) bool { return m.HasOpenOrder() || m.IsDotted() })
+	separators := lists.SortedSet(lists.Map(local, func(m *reformat.Moment) string { return m.Separator }))
+	if len(separators) > 1 {
+		p.note("column %q stays text, because its dates are written in different ways", name)
+		return ""
+	}
+	day, month, separator := "DD", "MM", strings.Join(separators, "")
 	if slices.ContainsFunc(moments, func(m *reformat.Moment) bool { return !m.IsPadded() }) {
 		day, month = "D", "M"
 	}
@@ -344,14 +411,25 @@ func (p *proposal) dateType(name, wanted string, american, european bool) string
 	}
 	dayFirst := kind + " " + strings.Join([]string{day, month, "YYYY"}, separator) + clock
 	monthFirst := kind + " " + strings.Join([]string{month, day, "YYYY"}, separator) + clock
+	var spec string
 	switch {
-	case !moments[0].HasOpenOrder() && (separator != "." || moments[0].IsYearFirst()):
-		return kind + " YYYY-MM-DD" + clock
+	case len(local) == 0:
+		spec = kind + " YYYY-MM-DD" + clock
 	case separator == ".", european && (!american || p.dates.known && p.dates.european):
-		return dayFirst
+		spec = dayFirst
 	case !european || p.dates.known:
-		return monthFirst
+		spec = monthFirst
+	default:
+		p.note("column %q stays text, because the day or the month may come first; add %s or %s", name, p.setting("types/"+name, dayFirst), p.setting("types/"+name, monthFirst))
+		return ""
 	}
-	p.note("column %q stays text, because the day or the month may come first; add --scope 'types/%[1]s=%s' or 'types/%[1]s=%[3]s'", name, dayFirst, monthFirst)
-	return ""
+	switch {
+	case !slices.ContainsFunc(moments, func(m *reformat.Moment) bool { return !m.HasCentury() }):
+	case wanted == "":
+		p.note("column %q stays text, because its years have two digits; to read them as 1950 to 2049, add %s", name, p.setting("types/"+name, spec))
+		return ""
+	default:
+		p.note("the years in column %q have two digits, and are read as 1950 to 2049", name)
+	}
+	return spec
 }

@@ -11,7 +11,7 @@ import (
 )
 
 type proposer interface {
-	ProposeScope(ctx context.Context, types map[string]string, key []string) (map[string]string, connectors.Schema, []string, error)
+	ProposeScope(ctx context.Context, types map[string]string, key []string, flag string) (map[string]string, connectors.Schema, []string, error)
 }
 
 func TestProposeScope(t *testing.T) {
@@ -27,7 +27,7 @@ func TestProposeScope(t *testing.T) {
 		"Excel, Germany": {
 			content: "Name;Artikelnummer;Gr\xf6\xdfe;Preis;Stand\r\nS\xe4ge, rot;1;01;1.234,50;03.07.2026 14:00\r\nBolzen;2;02;12,50;04.07.2026 09:05\r\n",
 			scope:   "delimiter:; encoding:windows-1252 key:Artikelnummer types/Preis:decimal 0,00 types/Stand:datetime DD.MM.YYYY HH:mm:ss",
-			note:    "windows-1252.*time_zone",
+			note:    "--set csv.scope.encoding=windows-1250.*--set csv.scope.time_zone=",
 		},
 		"Excel, France": {
 			content: "sep=;\r\nRéférence;Prix;Date;Actif\r\nA;1\u00a0234,5;03/07/2026;VRAI\r\nB;2;04/07/2026;FAUX\r\n",
@@ -54,14 +54,27 @@ func TestProposeScope(t *testing.T) {
 			content: "id,a,b\n1,\"1,5\",\"0,25\"\n2,\"2,75\",\"2,5\"\n",
 			scope:   "delimiter:, encoding:utf-8 key:id types/a:decimal 0,0 types/b:decimal 0,0",
 		},
+		"units": {
+			content: "id,a,b,c\n1,12.50 €,$3,12.50 €\n2,$3.00,$4,3.00 €\n3,£7.25,5,-1.00 €\n",
+			scope:   "delimiter:, encoding:utf-8 key:id types/b:decimal $0. types/c:decimal 0.00 €", note: "different units",
+		},
+		"versions": {
+			content: "id,version,firmware,x\n1,1.1,1.1,1.0\n2,1.2,1.10,2.25\n3,2.0,2.0,3\n",
+			scope:   "delimiter:, encoding:utf-8 key:id types/x:decimal 0.", note: "--set 'csv.scope.types/firmware=decimal 0.0'",
+		},
+		"unclear dates": {
+			content: "id,born,day\n1,12/25/48,25/11/2026\n2,1/2/99,26.11.2026\n",
+			scope:   "delimiter:, encoding:utf-8 key:id", note: "two digits.*different ways",
+		},
 		"types of a pact": {
 			content: "id;n;price;day\n1;2;3;\n", types: map[string]string{"n": "text", "price": "decimal", "day": "date"},
 			scope: "delimiter:; encoding:utf-8 key:id types/day:date types/price:decimal 0,",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			scope, _, notes, err := newFixture(t, csv.Scope{}, c.content).object.(proposer).ProposeScope(t.Context(), c.types, nil)
+			scope, _, notes, err := newFixture(t, csv.Scope{}, c.content).object.(proposer).ProposeScope(t.Context(), c.types, nil, "--set csv.scope.")
 			check(t, err)
+			notes = notes[1:] // the first has all columns
 			if got := fmt.Sprint(scope); got != "map["+c.scope+"]" {
 				t.Errorf("proposed %s, want %s", got, c.scope)
 			}
@@ -89,6 +102,22 @@ func TestProposeScope(t *testing.T) {
 			}
 		})
 	}
-	_, _, _, err := newFixture(t, csv.Scope{}, "a,b\n1,1\n1,1\n").object.(proposer).ProposeScope(t.Context(), nil, nil)
-	wantError(t, err, connectors.ClassInvalid, "--scope key=")
+	for content, want := range map[string]string{
+		"a,b\n1,1\n1,1\n":                  "--scope key=",
+		"Prices\nsku;price\nA;1,5\nB;2\n":  `its header on line 2 (remove the lines above the header); its first line gives the columns ["Prices"]`,
+		"Prices,\n\nsku,price\nA,1\nB,2\n": "its header on line 3",
+	} {
+		_, _, _, err := newFixture(t, csv.Scope{}, content).object.(proposer).ProposeScope(t.Context(), nil, nil, "--scope ")
+		wantError(t, err, connectors.ClassInvalid, want)
+	}
+}
+
+func TestProposalShowsEachColumn(t *testing.T) {
+	f := newFixture(t, csv.Scope{}, "sku,name,price\nA,a,1.50\nB,b,2.00\nTotal,,3.50\n")
+	scope, _, notes, err := f.object.(proposer).ProposeScope(t.Context(), nil, nil, "--scope ")
+	check(t, err)
+	const columns = `"sku": text (key); "name": text; "price": decimal 0.00.`
+	if scope["key"] != "sku" || len(notes) != 2 || !strings.Contains(notes[0], columns) || !strings.Contains(notes[1], "line 4 looks like a line of totals") {
+		t.Errorf("proposed %v with the notes %q", scope, notes)
+	}
 }

@@ -18,13 +18,12 @@ const (
 	batchSize = 512
 )
 
-// Capabilities implements connectors.Object. Writes are conditional except for the moment between the
-// last comparison and the rename; see volume.Volume.Replace.
+// Capabilities implements connectors.Object.
 func (t *table) Capabilities() connectors.Capabilities {
 	reads, writes := t.Access != WriteOnly, t.Access != ReadOnly
 	return connectors.Capabilities{
 		Revisions: reads, ExactRevisions: reads, DeleteEvidence: reads, Conditional: reads && writes, WriteRevision: reads && writes,
-		Deletes: writes, Quiet: writes, ReadBatch: batchSize, WriteBatch: batchSize,
+		File: reads, Deletes: writes, Quiet: writes, ReadBatch: batchSize, WriteBatch: batchSize,
 	}
 }
 
@@ -93,6 +92,11 @@ func (t source) Changes(ctx context.Context, q connectors.Query) (page connector
 		v := t.current
 		at.Pass = cmp.Or(at.Pass, t.serial)
 		page = v.list(t.changedKeys(at.Listed), q, &at)
+		for _, item := range page.Items {
+			if item.Deleted != nil {
+				item.Deleted.Doubtful = t.doubted[item.Key]
+			}
+		}
 		if !page.More {
 			page.More = at.Pass < t.serial // the file changed during the pass
 			at = position{Run: t.run, Listed: at.Pass}

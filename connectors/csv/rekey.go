@@ -102,9 +102,9 @@ func (v *version) newParty(p *party, cell func(int) string) *party {
 		switch c := &v.layout[i]; {
 		case c.old < 0:
 		case slices.Contains(v.Key, c.title):
-			p.group += reformat.Fingerprint(v.unescape(cell(i))) + "\x00"
+			p.group += reformat.Fingerprint(v.unescape(c.title, cell(i))) + "\x00"
 		default:
-			p.prints = append(p.prints, reformat.Fingerprint(v.unescape(cell(i))))
+			p.prints = append(p.prints, reformat.Fingerprint(v.unescape(c.title, cell(i))))
 		}
 	}
 	return p

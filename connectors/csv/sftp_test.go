@@ -45,3 +45,12 @@ func TestOpenSSH(t *testing.T) {
 	_, err = f.changes()
 	wantError(t, err, connectors.ClassUnavailable, "not in options.host_keys: it presented ssh-ed25519 SHA256:")
 }
+
+func TestRowsAppendedToAReplacedFileOnOpenSSH(t *testing.T) {
+	server := sftptest.Start(t)
+	f := fixtureAt(t, server.Dir, server.Env, csv.Scope{}, "id,n\n1,a\n")
+	checkAppends(f)
+	if names := f.hiddenFiles(); len(names) > 6 {
+		t.Errorf("%d replaced files remain", len(names))
+	}
+}

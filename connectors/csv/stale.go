@@ -2,7 +2,6 @@ package csv
 
 import (
 	"maps"
-	"slices"
 
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -19,7 +18,7 @@ type loading struct {
 // findStale marks the cells in which a save has undone a write of the agent that its program had not loaded. It
 // forgets the writes that the program had loaded.
 func (v *version) findStale(c comparison) loading {
-	l := loading{through: c.now.Add(-maxOpenTime).UnixNano()}
+	l := loading{through: c.now.Add(-maxOpenTime).UnixNano(), outdated: c.outdated}
 	if v.sum != c.old.Sum {
 		l.through = max(l.through, v.lastLoadedWrite(c.old))
 	}
@@ -37,10 +36,11 @@ func (v *version) findStale(c comparison) loading {
 			e.known = e.known.without(l.through)
 			v.entries[key] = e
 		}
-		for name, earlier := range e.known.Replaced {
-			switch text, column := e.known.Cells[v.columns[name]], v.column(name); {
-			case text == was.Cells[column.old]:
-			case hasCell(earlier, text):
+		for name := range e.known.Replaced {
+			i := v.columns[name]
+			switch column := &v.layout[i]; {
+			case column.keeps(was, e.cells[i]):
+			case column.isReplaced(e.known, e.cells[i]):
 				e.known.markStale(name)
 				l.outdated = true
 			default:
@@ -68,16 +68,12 @@ func (v *version) lastLoadedWrite(old *baseline) (at int64) {
 		at = max(at, row.Added)
 		for name, earlier := range row.Replaced {
 			i := v.columns[name]
-			if text := row.Cells[i]; text == was.Cells[v.layout[i].old] && v.layout[i].replacedBy(row, v.entries[key].cells[i]) == nil {
+			if c, text := &v.layout[i], v.entries[key].cells[i]; c.keeps(was, text) && !c.isReplaced(row, text) {
 				at = max(at, earlier[len(earlier)-1].At)
 			}
 		}
 	}
 	return at
-}
-
-func hasCell(cells []replacedCell, text string) bool {
-	return slices.ContainsFunc(cells, func(c replacedCell) bool { return c.Cell == text })
 }
 
 func (r *knownRow) hasWrites() bool { return r.Added != 0 || len(r.Replaced) > 0 }

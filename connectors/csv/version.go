@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/connectors/csv/volume"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // maxKeyBytes limits a key, which the agent stores in its indexes.
@@ -43,8 +44,8 @@ type version struct {
 	sorted []connectors.Key
 	// next is the baseline for the following version.
 	next *baseline
-	// cutRows counts the rows that this version lacks since it may be cut off.
-	cutRows int
+	// doubted has the keys of the previous version that are missing, and may not have been deleted.
+	doubted map[connectors.Key]bool
 }
 
 // entry is a row, or the reason why a key cannot be synced.
@@ -53,6 +54,8 @@ type entry struct {
 	cells   []string   // as the row shows them
 	known   *knownRow  // nil if there is a problem
 	problem string
+	// misfits has a problem for each cell that does not fit its column. It holds the row only if that column is synced.
+	misfits map[string]string
 	// changed is the table's serial when the entry last changed.
 	changed int
 }
@@ -63,6 +66,8 @@ type comparison struct {
 	now time.Time
 	// confirmed means that a marker declares the content complete and its deletions intended.
 	confirmed bool
+	// outdated means that the content was saved to a file that the agent had replaced.
+	outdated bool
 }
 
 func checksum(content []byte) string {
@@ -80,6 +85,9 @@ func (f *format) parseVersion(info volume.Info, content []byte, c comparison) (*
 	dialect.Charset = c.old.charsetOf(content, v.sum, dialect.Charset)
 	var err error
 	if v.sheet, err = sheet.Parse(content, dialect); err != nil {
+		if line := sheet.MisplacedHeader(content, dialect); line != 0 {
+			return nil, waiting(info.Name, "%s", describeTitle(line))
+		}
 		return nil, waiting(info.Name, "%v", err)
 	}
 	if line := v.lineWithNUL(); line != 0 {
@@ -91,11 +99,11 @@ func (f *format) parseVersion(info volume.Info, content []byte, c comparison) (*
 			return nil, v.keyColumnError(name, len(c.old.Keys) == 0)
 		}
 	}
-	v.indexRows(c.old)
 	v.next = &baseline{
 		File: info, Sum: v.sum, Charset: v.sheet.Charset.Name(), Columns: v.names,
-		Rows: make(map[connectors.Key]*knownRow, len(v.keys)), Pending: map[connectors.Key]pending{},
+		Rows: make(map[connectors.Key]*knownRow, len(v.sheet.Rows)), Pending: map[connectors.Key]pending{},
 	}
+	v.indexRows(c)
 	v.readCells(c.old)
 	v.decidePending(c, v.findStale(c))
 	v.finishBaseline(c.old)
@@ -140,7 +148,8 @@ func (v *version) lackedCharacters() func(rune) bool {
 }
 
 // indexRows sets entries and keys.
-func (v *version) indexRows(old *baseline) {
+func (v *version) indexRows(c comparison) {
+	old := c.old
 	lines := make([]line, len(v.sheet.Rows))
 	for i := range lines {
 		row := &v.sheet.Rows[i]
@@ -156,13 +165,16 @@ func (v *version) indexRows(old *baseline) {
 		lines[i] = l
 	}
 	v.evenOut(lines, old)
-	v.rekey(lines, old)
 	v.entries = make(map[connectors.Key]entry, len(lines))
+	lines = v.holdTotals(lines, c)
+	v.rekey(lines, old)
 	var malformed []*sheet.Row
 	for _, l := range lines {
 		switch first, duplicate := v.entries[l.key]; {
 		case !l.keyed || l.row.Problem != "":
 			malformed = append(malformed, l.row)
+		case duplicate && v.next.Pending[l.key].Kind == pendingTotal:
+			malformed = append(malformed, withProblem(l.row, "the row has the same key as a line of totals"))
 		case duplicate:
 			v.entries[l.key] = entry{row: first.row, problem: v.at(l.row, "the row has the same key as line %d; remove or change one of them", first.row.Line)}
 		default:
@@ -272,6 +284,9 @@ func (v *version) missing(known []connectors.Key) map[connectors.Key]bool {
 func (v *version) keyColumnError(name string, isNew bool) error {
 	const maxListed = 30
 	columns := v.sheet.Columns
+	if line := sheet.MisplacedHeader(v.content, v.sheet.Dialect); line != 0 {
+		return waiting(v.info.Name, "%s", describeTitle(line))
+	}
 	message := fmt.Sprintf("%s needs exactly one column %q", v.info.Name, name)
 	if isNew && len(columns) > 0 {
 		message += fmt.Sprintf(", but has the columns %.60q", columns[:min(len(columns), maxListed)])
@@ -281,8 +296,13 @@ func (v *version) keyColumnError(name string, isNew bool) error {
 	}
 	return &connectors.Error{
 		Class: connectors.ClassUnavailable, Message: message,
-		Hint: "correct the file's header, or set key and encoding in the binding's scope (with --from: --scope KEY=VALUE)",
+		Hint: "correct the file's header, or set key and encoding in the binding's scope",
 	}
+}
+
+// describeTitle completes a sentence about a file whose header is on a later line.
+func describeTitle(header int) string {
+	return fmt.Sprintf("seems to have a title, and its header on line %d (remove the lines above the header)", header)
 }
 
 // addMalformed adds the entries for malformed rows. The key of such a row is only a guess, and a line
@@ -297,22 +317,15 @@ func (v *version) addMalformed(rows []*sheet.Row, known []connectors.Key) {
 		problem := cmp.Or(row.Problem, "a key column is empty, too long or wrongly encoded")
 		v.entries[key] = entry{row: row, problem: v.at(row, "%s; correct the row", problem)}
 	}
-	// Such keys go first, except that the last key stays last for the check in cutOff.
-	var held []connectors.Key
-	for i, key := range known {
+	for _, key := range known {
 		if !missing[key] {
 			continue
 		}
 		if _, ok := v.entries[key]; !ok {
 			v.entries[key] = entry{problem: v.at(rows[0], "the row is malformed and may be this record's, which is otherwise missing; correct the row")}
 		}
-		if i == len(known)-1 {
-			v.keys = append(v.keys, key)
-		} else {
-			held = append(held, key)
-		}
+		v.keys = append(v.keys, key)
 	}
-	v.keys = append(held, v.keys...)
 }
 
 // lineKey stands for a malformed row without a known key. JoinKey never returns it, because it would
@@ -337,7 +350,7 @@ func (v *version) keyOf(row *sheet.Row, cells []string) (connectors.Key, bool) {
 		if column >= len(cells) || !v.sheet.IsDecoded(row, cells[column]) {
 			return "", false
 		}
-		parts[i] = v.unescape(cells[column])
+		parts[i] = v.unescape(name, cells[column])
 	}
 	return joinKey(parts)
 }
@@ -347,7 +360,7 @@ func joinKey(parts []string) (connectors.Key, bool) {
 	return key, len(key) <= maxKeyBytes && !slices.ContainsFunc(parts, func(p string) bool { return strings.TrimSpace(p) == "" })
 }
 
-// revision is empty for an entry with a problem. Reformatting does not change it.
+// revision is empty for an entry with a problem. Another spelling of a number or date does not change it.
 func (v *version) revision(e entry) string {
 	if e.problem != "" {
 		return ""
@@ -357,6 +370,9 @@ func (v *version) revision(e entry) string {
 		if v.layout[i].synced {
 			parts = append(parts, cell)
 		}
+	}
+	for _, name := range lists.SortedKeys(e.misfits) {
+		parts = append(parts, name, e.cells[v.columns[name]])
 	}
 	return checksum([]byte(strings.Join(append(parts, e.known.Stale...), "\x00")))[:24]
 }
@@ -383,18 +399,21 @@ func (v *version) record(key connectors.Key, sel connectors.Selection) (*connect
 	if err != nil {
 		return nil, err
 	}
-	rec := &connectors.Record{Key: key, Revision: v.revision(e), Fields: map[string]value.Value{}, Stale: slices.Clone(e.known.Stale)}
+	rec := &connectors.Record{Key: key, Revision: v.revision(e), Fields: map[string]value.Value{}, Stale: slices.Clone(e.known.Stale), Doubtful: slices.Clone(e.known.Doubtful)}
 	for i, cell := range e.known.Cells {
 		name := v.names[i]
 		if !v.layout[i].synced || !sel.HasField(name) {
 			continue
+		}
+		if problem := e.misfits[name]; problem != "" {
+			return nil, invalid(name, problem)
 		}
 		if !v.sheet.IsDecoded(e.row, cell) {
 			return nil, invalid(name, v.at(e.row, "column %q is not valid in the file's encoding; correct it or scope.encoding", name))
 		}
 		val, ok := v.decode(name, cell)
 		if !ok {
-			return nil, invalid(name, v.at(e.row, "column %q does not have the type %q; correct it or scope.types", name, v.codec(name).name))
+			return nil, invalid(name, v.at(e.row, "column %q %s", name, v.layout[i].explain(cell, errMisfit)))
 		}
 		rec.Fields[name] = val
 	}

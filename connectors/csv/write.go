@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/connectors/csv/sheet"
 	"github.com/entente-sync/entente/connectors/csv/volume"
 	"github.com/entente-sync/entente/connectors/kit/schema"
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -117,12 +118,12 @@ func (t *table) rewrite(ctx context.Context, ws []connectors.Write, results []co
 	}
 }
 
-// restoreLostRows appends the rows whose time has come; see pendingLost. If that fails, they stay held until
+// restoreLostRows appends the rows that an outdated save lacks; see pendingLost. If that fails, they stay held until
 // the next call.
 func (t *table) restoreLostRows(ctx context.Context) {
 	var edits []rowEdit
 	for _, key := range t.saved.Keys {
-		if p := t.saved.Pending[key]; p.Kind == pendingLost && p.isDue(t.env.Now()) {
+		if t.saved.Pending[key].Outdated {
 			cells := map[string]string{}
 			for name, i := range t.current.columns {
 				cells[name] = t.saved.Rows[key].Cells[i]
@@ -137,27 +138,13 @@ func (t *table) restoreLostRows(ctx context.Context) {
 	t.env.Log.Warn("a file was saved without rows that the agent had added, so it adds them again", "file", t.File, "rows", len(edits), "error", err)
 }
 
-// render returns the content with the edits, and sets their Shown. It also puts back what a spreadsheet has
-// removed from other cells, and returns further edits for those.
-func (v *version) render(edits []rowEdit) ([]byte, []rowEdit, error) {
-	position := map[connectors.Key]int{}
+// render returns the content with the edits, and sets their Shown. Other cells keep their bytes.
+func (v *version) render(edits []rowEdit) ([]byte, error) {
 	for i := range edits {
 		e := &edits[i]
-		position[e.Key], e.Shown = i, map[string]string{}
+		e.Shown = map[string]string{}
 		for name, cell := range e.Cells {
 			e.Shown[name] = v.column(name).display(cell)
-		}
-	}
-	for _, key := range v.keys {
-		for name, cell := range v.repairs(v.entries[key]) {
-			if _, edited := position[key]; !edited {
-				position[key], edits = len(edits), append(edits, rowEdit{Key: key, Shown: map[string]string{}})
-			}
-			if e := &edits[position[key]]; !e.Remove {
-				if _, written := e.Cells[name]; !written {
-					e.Shown[name] = cell
-				}
-			}
 		}
 	}
 	target := v.sheet
@@ -174,26 +161,14 @@ func (v *version) render(edits []rowEdit) ([]byte, []rowEdit, error) {
 			}
 			var ok bool
 			if target, ok = target.Recode(); !ok {
-				return nil, nil, waiting(v.info.Name, "has bytes that are not valid in its encoding, which lacks a character that is to be written")
+				return nil, waiting(v.info.Name, "has bytes that are not valid in its encoding, which lacks a character that is to be written")
 			}
 		}
 	}
-	return target.Apply(changes), edits, nil
-}
-
-// repairs returns the cells of a row from which a spreadsheet has removed something, by column.
-func (v *version) repairs(e entry) (cells map[string]string) {
-	if e.known == nil || len(e.known.Shown) == 0 || !v.sheet.CanEdit(e.row) {
-		return nil
+	if v.heldEnd() != nil {
+		return target.ApplyAboveLast(changes), nil
 	}
-	cells = map[string]string{}
-	for name, shown := range e.known.Shown {
-		c, cell := v.column(name), e.known.Cells[v.columns[name]]
-		if c.hasLost(cell, shown) && v.canEncode(cell) {
-			cells[name] = c.display(cell)
-		}
-	}
-	return cells
+	return target.Apply(changes), nil
 }
 
 // canEncode reports whether a cell can be written. If the scope names a Unicode encoding, a file that was saved
@@ -212,7 +187,7 @@ func (t *table) commit(ctx context.Context, edits []rowEdit) error {
 			rows--
 		}
 	}
-	content, edits, err := old.render(edits)
+	content, err := old.render(edits)
 	if err != nil {
 		return err
 	}
@@ -232,11 +207,8 @@ func (t *table) commit(ctx context.Context, edits []rowEdit) error {
 		return t.accept(v)
 	}
 	// After a crash or a lost response, the content must be recognized as the agent's.
-	if err := connectors.StoreJSON(t.env.State, t.writtenKey(), write); err != nil {
-		return err
-	}
-	t.verified = false
-	v.info, err = t.volume.Replace(ctx, old.info, old.content, content)
+	t.journal.ownWrite = *write
+	v.info, err = t.replace(ctx, old.info, old.content, content)
 	if errors.Is(err, volume.ErrChanged) {
 		return &connectors.Error{Class: connectors.ClassConflict, Err: err}
 	}
@@ -247,7 +219,9 @@ func (t *table) commit(ctx context.Context, edits []rowEdit) error {
 	if err := t.accept(v); err != nil {
 		return &connectors.Error{Class: connectors.ClassAmbiguous, Err: err}
 	}
-	_ = t.env.State.Set(t.writtenKey(), nil) // the next write replaces it otherwise
+	t.journal.ownWrite = ownWrite{}
+	t.removeReplaced(ctx)
+	_ = t.saveJournal() // the stored one is valid too
 	return nil
 }
 
@@ -284,13 +258,16 @@ func (v *version) planUpdate(key connectors.Key, fields map[string]value.Value) 
 	if !v.sheet.CanEdit(e.row) {
 		return rowEdit{}, invalid("", v.at(e.row, "the row has bytes that a rewrite would change; correct them or scope.encoding"))
 	}
-	for _, name := range v.Key {
+	parts, _ := sqlkit.SplitKey(key, len(v.Key)) // the row has a valid key
+	for i, name := range v.Key {
 		cell, written := cells[name]
 		was, _ := v.decode(name, e.known.Cells[v.columns[name]])
-		if now, _ := v.decode(name, cell); written && !now.Equal(was) {
+		switch now, _ := v.decode(name, cell); {
+		case !written || now.Equal(was):
+			delete(cells, name) // another spelling would be another key
+		case v.unescape(name, cell) != parts[i]: // otherwise the write undoes a spreadsheet's change
 			return rowEdit{}, invalid(name, v.at(e.row, "the key column %q cannot be changed", name))
 		}
-		delete(cells, name) // 007 and 7 are equal integers, but different keys
 	}
 	return rowEdit{Key: key, Cells: cells}, nil
 }
@@ -306,7 +283,7 @@ func (v *version) planCreate(fields map[string]value.Value, correlation string) 
 	}
 	parts := make([]string, len(v.Key))
 	for i, name := range v.Key {
-		parts[i] = v.unescape(cells[name])
+		parts[i] = v.unescape(name, cells[name])
 		if _, ok := joinKey(parts[:i+1]); !ok {
 			return rowEdit{}, invalid(name, fmt.Sprintf("the key column %q is empty or too long; map it in the binding, or set scope.generate_key", name))
 		}

@@ -108,6 +108,13 @@ func labelTemplate(item *adminv1.InboxItem, action adminv1.InboxAction) Label {
 	l, answer := labels[action], answers[model.BrakeKind(strings.TrimPrefix(item.Code, model.BrakePrefix))]
 	isEntry := pact.FieldType(item.Field.GetType()).IsCollection()
 	switch {
+	case action == admin.Always && item.File:
+		return Label{
+			"Delete {it/them}, and never ask again", "Every row that this file lacks from now on is deleted in {other}, even if the file is only cut off.",
+			"Approved {changes}. Rows that this file lacks need no approval from now on.",
+		}
+	case action == admin.Reject && item.File && item.Code == model.BrakeDeleteOut.Code():
+		return Label{"Put {it/them} back into the file", "A file that is only read does not get its rows back. They then stay in {other}.", "Rejected {changes}."}
 	case action == admin.Approve && strings.HasSuffix(item.Code, "_out"):
 		return Label{answer[0].Text, answer[0].Warning, "Approved {changes}. The receiving side may ask for an approval too."}
 	case action == admin.Approve:

@@ -160,6 +160,9 @@ func variantsOf(item *adminv1.InboxItem) (all []string) {
 	if fieldType.IsCollection() {
 		all = append(all, "/entry")
 	}
+	if item.File {
+		all = append(all, "/file")
+	}
 	if item.Statement {
 		all = append(all, "/statement")
 	}

@@ -36,7 +36,7 @@ type System struct {
 	// Known has the local field for each pact field that needs no guess. The local field "" leaves the pact field out of the
 	// binding. If the items of a field are the rows of a child table, the key for one of their parts is FIELD.PART.
 	Known map[crdt.Field]string
-	// Deletes makes the binding apply the deletes of other sites.
+	// Deletes makes the binding apply the deletes of other sites. It makes [NewFieldsPact] let both sites delete.
 	Deletes bool
 	// RestoresEdits and RestoresDeletes set the keys restore_edits and restore_deletes.
 	RestoresEdits, RestoresDeletes bool

@@ -94,18 +94,23 @@ func NewFieldsPact(name crdt.Pact, s *System, source string, key []string, partn
 		fields, taken = append(fields, "  "+quote(field)+": {"+definition+"}\n"), append(taken, field)
 	}
 	record := singular(source)
-	text := fmt.Sprintf(fieldsPactHeader, s.Site, partner, name) + "record: " + quote(string(record)) + "\n"
+	deleters := ""
+	if s.Deletes {
+		deleters = fmt.Sprintf("%s, %s", s.Site, partner)
+	}
+	text := fmt.Sprintf(fieldsPactHeader, s.Site, partner, name, deleters) + "record: " + quote(string(record)) + "\n"
 	if len(key) > 0 && len(keyNames) == len(key) && len(key) <= pact.KeyFieldsMax {
 		text += "key: " + FormatList(keyNames) + "\n"
 	}
 	return []byte(text + "fields:\n" + strings.Join(fields, ""))
 }
 
+// fieldsPactHeader takes both sites, the name, and the list of the sites that may delete.
 const fieldsPactHeader = `# Proposed pact between %s and %s. Remove the fields that you do not want to share.
 # Rows that have the same key at both sites are linked instead of copied.
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: %s, version: 1}
 members: [%[1]s, %[2]s]
-delete: {grant: []}   # the sites whose deletes are synced
+delete: {grant: [%[4]s]}   # the sites whose deletes are synced
 `

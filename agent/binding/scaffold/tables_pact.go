@@ -58,7 +58,7 @@ func NewTablesPact(name crdt.Pact, s *sqlschema.Schema, all []Table, site, partn
 	if opts.Renumber {
 		header = fieldsPactHeader
 	}
-	text := fmt.Appendf(nil, header, site, partner, name)
+	text := fmt.Appendf(nil, header, site, partner, name, "")
 	for i := range all {
 		t := &all[i]
 		text = append(text, formatRecordType(i, t.Record, g.structure(t, nil))...)

@@ -92,6 +92,11 @@ func holdDelete(p *plan.FieldPlanner, life *crdt.Register, d plan.LocalDeletion)
 		h.Message = "the table has lost most of its rows at once, or may have lost this row by accident"
 	}
 	h.Version = life.Op.ID()
+	missing := h
+	missing.Message = "the row is missing from the file, which may be cut off"
+	if p.HoldIfDoubtful(model.BrakeDeleteOut, missing, d.Doubtful && p.Sys.Brakes[model.BrakeDeleteOut] != model.BrakeOff) {
+		return true
+	}
 	return p.ApplyBrake(model.BrakeDeleteOut, h)
 }
 
@@ -164,12 +169,12 @@ func deferDeleteIfMoving(p *plan.Planner, listed bool) bool {
 }
 
 // SkipLocalDelete keeps the held deletion h from being sent, at an operator's request. The record stays live in the pact. A table
-// that receives rows gets the row back. In any other system, the record is no longer synced.
+// or file that receives rows gets the row back. In any other system, the record is no longer synced.
 func SkipLocalDelete(p *plan.Planner, h *model.Hold) {
 	p.CloseHold(h.Record, h.Field)
 	switch {
 	case p.Shadow == nil:
-	case p.Sys.Capabilities.Table && p.Sys.Creates():
+	case (p.Sys.Capabilities.Table || p.Sys.Capabilities.File) && p.Sys.Creates():
 		recreateRow(p)
 	default:
 		p.Transition(shadow.OnDeleteSkipped)

@@ -246,6 +246,9 @@ func loadCapture(r *run, confirmed *stages.Confirmed, existing bool) *stages.Cap
 func loadLocalDeletion(r *run) (d plan.LocalDeletion) {
 	d.Replacement = get(refs.FindReplacement(r.t, r.System, r.Pact, r.ID))(r)
 	d.Sends = get(record.SendsDelete(r.t, r.Context))(r)
+	if r.Sys.Capabilities.File {
+		d.Doubtful = get(waits.IsDeletionDoubtful(r.t, r.System, r.Rec.Key))(r)
+	}
 	// The deletion is waiting, because the record may have moved. Listed says whether a poll has been processed that would show the
 	// new key.
 	if h, _ := r.Hold(r.ID, ""); h.Code == model.CodeMaybeMoved {

@@ -15,6 +15,8 @@ type LocalDeletion struct {
 	// Listed is true if the agent has read a listing (the system's list of changed records) that is recent enough to show the
 	// record under another key, had it moved.
 	Listed bool
+	// Doubtful is true if the row is missing from a file that may be cut off.
+	Doubtful bool
 }
 
 // RemoteDeletion describes a linked record that another system has deleted, and that the agent is to delete here.

@@ -129,7 +129,7 @@ func applyOutgoingBrake(p *FieldPlanner, f crdt.Field) (stopped bool) {
 	if _, isNew := p.Record(h.Record).Holds.Braking(&h); isNew && p.pass.outsideMassEdit {
 		return false
 	}
-	return p.ApplyBrake(model.BrakeChangeOut, h)
+	return holdDoubtfulEdit(p, f, h) || p.ApplyBrake(model.BrakeChangeOut, h)
 }
 
 // applyIncomingBrake counts the write of a version of f, and holds it if the brake stops it.

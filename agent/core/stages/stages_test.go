@@ -148,6 +148,11 @@ func TestCapture(t *testing.T) {
 
 		{"the brake stops the second edit", given{twoEdits}, "emit stock=2; hold title " + model.BrakeChangeOut.Code()},
 		{"a released edit passes the brake", given{twoEdits, approved("title", model.BrakeChangeOut.Code())}, "emit stock=2; emit title=scanner"},
+		{"a cell that a spreadsheet may have changed", given{edited("title", scanner), doubtful("title")}, "hold title " + model.BrakeChangeOut.Code()},
+		{"an operator has approved it", given{edited("title", scanner), doubtful("title"), approved("title", model.BrakeChangeOut.Code())}, "emit title=scanner"},
+		{"a user has replaced it", given{
+			edited("title", scanner), doubtful(), held(model.Hold{Field: "title", Code: model.BrakeChangeOut.Code(), Outgoing: true}),
+		}, "close title; emit title=scanner"},
 		{"the tenth reaction to a write", given{edited("title", scanner), func(s *facts) {
 			s.editShadow("title", func(sh *shadow.Field) {
 				sh.WroteMillis, s.Loops = nowMillis, map[crdt.Field]*plan.Loop{"title": {Count: 9, Written: uint64(sh.Version.Stamp - 1)}}
@@ -256,6 +261,11 @@ func TestCreate(t *testing.T) {
 	}.run(t, create)
 }
 
+// doubtful makes the record the row of a file, in which a spreadsheet may have changed some fields.
+func doubtful(fields ...string) func(*facts) {
+	return func(s *facts) { s.Sys.Capabilities.File, s.Rec.Doubtful = true, fields }
+}
+
 // deletedElsewhere lets globex delete the record, having seen all its versions.
 func deletedElsewhere(s *facts) {
 	life := crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{}}
@@ -269,10 +279,15 @@ func deletedElsewhere(s *facts) {
 
 func TestDelete(t *testing.T) {
 	deletedHere := func(s *facts) { s.Rec.Deleted, s.Deletion.Sends = true, true }
+	missing := func(s *facts) { s.Sys.Capabilities.File, s.Deletion.Doubtful = true, true }
 	policy := func(p model.DeletePolicy) func(*facts) { return func(s *facts) { s.Sys.OnDelete = p } }
 	deletes := policy(model.DeletePolicy{Delete: true})
 	scenarios{
 		{"a user deletes the record", given{deletedHere}, "emit ticket deleted"},
+		{"a file lacks the row", given{deletedHere, missing}, "hold " + model.BrakeDeleteOut.Code()},
+		{"an operator always allows that", given{deletedHere, missing, func(s *facts) {
+			s.Sys.Brakes = map[model.BrakeKind]int{model.BrakeDeleteOut: model.BrakeOff}
+		}}, "emit ticket deleted"},
 		{"the brake stops that", given{deletedHere, func(s *facts) { s.Allowed.DeleteOut = 0 }}, "hold " + model.BrakeDeleteOut.Code()},
 		{"the pact does not let this site delete", given{func(s *facts) { s.Rec.Deleted, s.Pact.Deletes = true, nil }}, "hold record.deleted_here"},
 		{"a partner's delete is held by default", given{deletedElsewhere}, "hold " + model.CodeDeletedElsewhere},

@@ -23,7 +23,7 @@ const unlinkedTombstoneTTL = 24 * time.Hour
 // SaveTombstone stores a listed deletion and makes the key due for a read, even if
 // earlier reads failed and it is backing off.
 func SaveTombstone(t *txn.Txn, system string, listed connectors.Item) error {
-	tombstone := &agentv1.Tombstone{AtMillis: model.Millis(listed.Deleted.At)}
+	tombstone := &agentv1.Tombstone{AtMillis: model.Millis(listed.Deleted.At), Doubtful: listed.Deleted.Doubtful}
 	if err := table.Tombstones.At(system, string(listed.Key)).Put(t.Tx, tombstone); err != nil {
 		return err
 	}
@@ -41,6 +41,12 @@ func SaveTombstone(t *txn.Txn, system string, listed connectors.Item) error {
 // HasTombstone reports whether a deletion of the key was listed.
 func HasTombstone(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	return table.Tombstones.At(system, string(key)).Exists(t.Tx)
+}
+
+// IsDeletionDoubtful reports whether the deletion of the key was listed with connectors.Tombstone.Doubtful.
+func IsDeletionDoubtful(t *txn.Txn, system string, key connectors.Key) (bool, error) {
+	tombstone, _, err := table.Tombstones.At(system, string(key)).Get(t.Tx)
+	return tombstone.GetDoubtful(), err
 }
 
 // WithoutPendingDelete filters a list of linked keys. It drops each key that has a tombstone, and also a queued read or a hold

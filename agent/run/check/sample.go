@@ -49,6 +49,9 @@ func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema con
 	if ctx.Err() == nil { // a slow system only gets a smaller sample
 		out.addError(err)
 	}
+	if e, ok := errors.AsType[*connectors.Error](sample.Malformed); ok {
+		out.add(bindingCheck, result(problem.Warning, "a row waits in the inbox while the others sync: "+e.Message, ""))
+	}
 	if len(records) == 0 {
 		reason := "no record could be sampled"
 		if ctx.Err() != nil {

@@ -4,14 +4,15 @@ package csvfile_test
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/bench/rig"
@@ -24,6 +25,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/hubtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const pactText = `apiVersion: entente/v1
@@ -144,16 +146,24 @@ func (w *world) await(get func() string, matches func(got, want string) bool, wa
 
 func equal(a, b string) bool { return a == b }
 
-func (w *world) holds() (text string) {
+// holds returns the sorted codes of the holds.
+func (w *world) holds() string {
 	resp, err := w.files.Admin().ListHolds(w.t.Context(), &adminv1.ListHoldsRequest{})
 	check(w.t, err)
-	for _, h := range resp.Holds {
-		text += h.Code + ": " + h.Message + "\n"
-	}
-	return text
+	return strings.Join(slices.Sorted(slices.Values(lists.Map(resp.Holds, (*adminv1.Hold).GetCode))), " ")
 }
 
-func (w *world) problems() string { return fmt.Sprint(w.files.Status().Problems) }
+// problems returns the codes of the problems.
+func (w *world) problems() string {
+	return strings.Join(lists.Map(w.files.Status().Problems, (*adminv1.Problem).GetCode), " ")
+}
+
+// answer resolves the inbox item with a code.
+func (w *world) answer(code string, action adminv1.InboxAction) {
+	w.t.Helper()
+	w.files.WaitIdle()
+	resolve(w.t, w.files.Admin(), code, action)
+}
 
 func TestFileWithPostgres(t *testing.T) {
 	t.Parallel()
@@ -170,34 +180,29 @@ func TestFileWithPostgres(t *testing.T) {
 	w.files.WaitIdle()
 
 	// Incomplete files wait.
-	for _, bad := range []struct{ content, message string }{
-		{header + a + "B;Bol", "ends in the middle of line 3"},
-		{header + a + b2 + "C;\"Cap;\r\n", "ends inside the quoted field that starts on line 4"},
-		{header, "has no rows any more"},
-		{"", "is empty"},
-	} {
-		w.put("items.csv", bad.content)
-		w.await(w.problems, strings.Contains, bad.message)
-	}
-	check(t, os.Remove(filepath.Join(w.sftp.Dir, "items.csv")))
-	w.await(w.problems, strings.Contains, "does not exist")
-	if got, holds := w.table(), w.holds(); got != rows || holds != "" {
-		t.Fatalf("after incomplete files, the table has %q and the holds are %q", got, holds)
+	for _, bad := range []string{header + a + "B;Bol", header + a + b2 + "C;\"Cap;\r\n", "", "gone"} {
+		if w.put("items.csv", bad); bad == "gone" {
+			check(t, os.Remove(filepath.Join(w.sftp.Dir, "items.csv")))
+		}
+		w.await(w.problems, strings.Contains, "system.needs_change")
+		if got, holds := w.table(), w.holds(); got != rows || holds != "" {
+			t.Fatalf("after the file %q, the table has %q and the holds are %q", bad, got, holds)
+		}
+		w.put("items.csv", whole)
+		w.await(w.problems, equal, "")
 	}
 
-	// Missing last rows wait by themselves.
+	// Missing rows ask.
 	w.put("items.csv", header+a+b2)
-	w.await(w.holds, strings.Contains, "may be cut off")
+	w.await(w.holds, equal, missing+" "+missing)
 	if got := w.table(); got != rows {
 		t.Fatalf("after a file that may be cut off, the table has %q", got)
 	}
 
-	// Bad rows are held, and the others sync.
+	// Bad rows are held, and the others sync: one that lacks a cell, a duplicate, and one without a key.
 	w.put("items.csv", header+"A;Saw;12,50\r\n"+"B;Bolt\r\n"+c+d+d+";nameless;1\r\n")
 	w.await(w.table, equal, strings.Replace(rows, "Säge", "Saw", 1))
-	for _, message := range []string{"line 3: the row has 2 fields", "line 7: the row has the same key as line 6", "line 8: a key column is empty"} {
-		w.await(w.holds, strings.Contains, "items.csv, "+message)
-	}
+	w.await(w.holds, equal, invalid+" "+invalid+" "+invalid)
 
 	// A missing column changes nothing.
 	w.put("items.csv", "sku;price\r\nA;13\r\nB;0,20\r\nC;3\r\nD;4\r\n")
@@ -209,7 +214,7 @@ func TestFileWithPostgres(t *testing.T) {
 	// A character that the encoding lacks holds only its field.
 	w.exec("UPDATE items SET name = '螺栓', price = 0.1 WHERE sku = 'B'")
 	w.await(w.file, equal, header+a+b+c+d)
-	w.await(w.holds, strings.Contains, "the file's encoding lacks")
+	w.await(w.holds, equal, "system.invalid")
 	w.files.WaitIdle()
 
 	// Deletions sync both ways, also one that is made while the agent is stopped.
@@ -218,6 +223,8 @@ func TestFileWithPostgres(t *testing.T) {
 	w.reopen()
 	w.files.Run()
 	w.exec("DELETE FROM items WHERE sku = 'D'")
+	w.await(w.holds, strings.Contains, missing)
+	w.answer(missing, admin.Approve)
 	w.await(w.table, equal, "B:螺栓:0.10 C:Cap;\nred:3.00")
 	w.await(w.file, equal, header+b+c)
 }
@@ -233,19 +240,26 @@ func TestSpreadsheetWithPostgres(t *testing.T) {
 	w.await(w.file, strings.Contains, "011;Saw;5,00")
 	w.files.WaitIdle()
 	w.put("items.csv", "\ufeffsku,name,price\n10,Nut,4\n9,Cap,3.5\n8,2-Jan,2\n7,1067,\"1,234.50\"\n")
-	w.await(w.file, equal, "\ufeffsku,name,price\n010,Nut,4\n009,Cap,3.5\n008,1-2,99.00\n007,01067,\"1,234.50\"\n011,Saw,5.00\n")
+	w.await(w.file, strings.Contains, "011,Saw,5.00")
 	const rows = "007:01067:1234.50 008:1-2:99.00 009:Cap:3.50 010:Nut:4.00 011:Saw:5.00"
 	w.await(w.table, equal, rows)
-	w.files.WaitIdle()
+	w.await(w.file, equal, "\ufeffsku,name,price\n10,Nut,4\n9,Cap,3.5\n8,2-Jan,99.00\n7,1067,\"1,234.50\"\n011,Saw,5.00\n")
+
+	// It has changed four keys and two names.
+	w.await(w.holds, equal, strings.TrimSpace(strings.Repeat(reformatted+" ", 6)))
+	w.answer(reformatted, admin.Reject)
+	w.await(w.file, equal, "\ufeffsku,name,price\n010,Nut,4\n009,Cap,3.5\n008,1-2,99.00\n007,01067,\"1,234.50\"\n011,Saw,5.00\n")
+	w.await(w.holds, equal, "")
 	conflicts, err := w.files.Admin().ListConflicts(t.Context(), &adminv1.ListConflictsRequest{})
 	check(t, err)
-	if len(conflicts.Conflicts) != 1 || !strings.Contains(conflicts.String(), "overwritten.stale") || w.holds() != "" {
-		t.Errorf("the conflicts are %v, and the holds %q", conflicts, w.holds())
+	if got := w.table(); got != rows || strings.Count(conflicts.String(), `"overwritten.stale"`) != 1 {
+		t.Errorf("the table has %q, and the conflicts are %v", got, conflicts)
 	}
 
-	// Deleting the last row delays only that.
-	w.put("items.csv", "sku,name,price\n7,1067,1234.5\n8,2-Jan,99\n9,Cap,3.5\n10,Bolt,4\n")
+	// A missing row delays only its own deletion, until a marker confirms the file.
+	w.put("items.csv", "sku,name,price\n007,01067,1234.5\n008,1-2,99\n009,Cap,3.5\n010,Bolt,4\n")
 	w.await(w.table, equal, strings.Replace(rows, "Nut", "Bolt", 1))
+	w.await(w.holds, equal, missing)
 	w.put("items.csv.done", "")
 	w.await(w.table, equal, "007:01067:1234.50 008:1-2:99.00 009:Cap:3.50 010:Bolt:4.00")
 	w.await(w.holds, equal, "")

@@ -1,3 +1,3 @@
-// Package csvfile tests the sync of a CSV file on a real OpenSSH server with a real PostgreSQL table,
-// with complete agents and a real hub node. It has only tests.
+// Package csvfile tests the sync of a CSV file with a table: through "entente up" with a local file and SQLite, and with
+// complete agents, a real OpenSSH server and a real PostgreSQL. It has only tests.
 package csvfile

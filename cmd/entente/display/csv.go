@@ -1,21 +1,6 @@
 package display
 
-import (
-	"strings"
-	"unicode"
-)
+import "github.com/entente-sync/entente/connectors/csv/formula"
 
-// InertCell returns text that no spreadsheet evaluates. Spreadsheets in many locales split at
-// semicolons or tabs and then ignore the quotes, so each such part is treated as a cell.
-func InertCell(text string) string {
-	var out strings.Builder
-	atStart := true
-	for _, r := range text {
-		if atStart && strings.ContainsRune("=+-@＝＋－＠", r) {
-			out.WriteByte('\'')
-		}
-		out.WriteRune(r)
-		atStart = strings.ContainsRune(";\t\r\n", r) || atStart && (r == '"' || unicode.IsSpace(r))
-	}
-	return out.String()
-}
+// InertCell returns text that no spreadsheet evaluates, for a cell of a file whose delimiter is a comma.
+func InertCell(text string) string { return formula.Escape(text, ",") }

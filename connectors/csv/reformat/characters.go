@@ -70,33 +70,22 @@ func (m matcher) MatchString(text string) bool {
 	return slices.Contains(rests, "")
 }
 
-// Mend returns an edited text with the words of before that lost characters in the same save. ok is false if
-// the result still seems to have such damage. lacks is as for [Compare].
-func Mend(before, after string, lacks func(rune) bool) (mended string, ok bool) {
+// LosesCharacters reports whether an edited text has lost characters of before to a wrong encoding in the same save. lacks is
+// as for [Compare].
+func LosesCharacters(before, after string, lacks func(rune) bool) bool {
 	if isASCII(before) {
-		return after, true
+		return false
 	}
-	present := map[string]bool{}
-	for _, w := range word.FindAllString(after, -1) {
-		present[w] = true
-	}
-	known := map[string]bool{}
-	var gone []string
-	var matchers []matcher
-	for _, w := range word.FindAllString(before, -1) {
-		if known[w] = true; !isASCII(w) && !present[w] {
-			gone, matchers = append(gone, w), append(matchers, garbled(w, lacks))
+	words, earlier := word.FindAllString(after, -1), word.FindAllString(before, -1)
+	for _, gone := range earlier {
+		if isASCII(gone) || slices.Contains(words, gone) {
+			continue
+		}
+		m := garbled(gone, lacks)
+		if slices.ContainsFunc(words, func(w string) bool { return m.MatchString(w) && !slices.Contains(earlier, w) }) ||
+			strings.ContainsFunc(gone, lacks) && strings.Count(after, "?") > strings.Count(before, "?") {
+			return true
 		}
 	}
-	mended = word.ReplaceAllStringFunc(after, func(w string) string {
-		i := slices.IndexFunc(matchers, func(m matcher) bool { return m.MatchString(w) })
-		if i < 0 || known[w] {
-			return w
-		}
-		w = gone[i]
-		gone, matchers = slices.Delete(gone, i, i+1), slices.Delete(matchers, i, i+1)
-		return w
-	})
-	lost := slices.ContainsFunc(gone, func(w string) bool { return strings.ContainsFunc(w, lacks) })
-	return mended, !lost || strings.Count(mended, "?") <= strings.Count(before, "?")
+	return false
 }

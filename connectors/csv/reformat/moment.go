@@ -136,6 +136,14 @@ func (m *Moment) HasOpenOrder() bool {
 	return len(m.parts) == 3 && m.widths[0] != 4 && !slices.Contains(m.widths, 0) && m.Separator != "."
 }
 
+// IsDotted reports whether the date is written like 31.12.2026, in which the day comes first.
+func (m *Moment) IsDotted() bool {
+	return len(m.parts) == 3 && m.widths[0] != 4 && !slices.Contains(m.widths, 0) && m.Separator == "."
+}
+
+// HasCentury reports whether the date has a year of four digits.
+func (m *Moment) HasCentury() bool { return slices.Contains(m.widths, 4) }
+
 // IsYearFirst reports whether the date starts with a year of four digits.
 func (m *Moment) IsYearFirst() bool { return len(m.parts) == 3 && m.widths[0] == 4 }
 

@@ -91,19 +91,19 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-func TestMend(t *testing.T) {
+func TestLosesCharacters(t *testing.T) {
 	for _, c := range []struct {
-		before, after, want string
-		ok                  bool
+		before, after string
+		want          bool
 	}{
-		{"Łódź, 螺栓 垫圈", "?ód? Nord, ?? ??", "Łódź Nord, 螺栓 垫圈", true},
-		{"Säge", "SÃ¤ge 2", "Säge 2", true},
-		{"Säge", "Saw?", "Saw?", true},
-		{"Łódź", "Berlin", "Berlin", true},
-		{"螺栓", "??8", "??8", false},
+		{"Łódź, 螺栓 垫圈", "?ód? Nord, ?? ??", true},
+		{"Säge", "SÃ¤ge 2", true},
+		{"Säge", "Saw?", false},
+		{"Łódź", "Berlin", false},
+		{"螺栓", "??8", true},
 	} {
-		if got, ok := Mend(c.before, c.after, lacks); got != c.want || ok != c.ok {
-			t.Errorf("Mend(%q, %q) = %q, %v", c.before, c.after, got, ok)
+		if got := LosesCharacters(c.before, c.after, lacks); got != c.want {
+			t.Errorf("LosesCharacters(%q, %q) = %v", c.before, c.after, got)
 		}
 	}
 }

@@ -196,14 +196,22 @@ type Edit struct {
 }
 
 // Apply returns the content with the edits, no two of which name the same row.
-func (s *Sheet) Apply(edits []Edit) []byte {
+func (s *Sheet) Apply(edits []Edit) []byte { return s.apply(edits, len(s.content)) }
+
+// ApplyAboveLast is like Apply, but puts new rows above the last row, which no edit names.
+func (s *Sheet) ApplyAboveLast(edits []Edit) []byte {
+	return s.apply(edits, s.Rows[len(s.Rows)-1].start)
+}
+
+// apply puts new rows at the offset end.
+func (s *Sheet) apply(edits []Edit, end int) []byte {
 	existing := lists.Without(edits, func(e Edit) bool { return e.Row == nil })
 	for i, e := range existing {
 		at, _ := slices.BinarySearchFunc(s.Rows, e.Row.Line, func(r Row, line int) int { return r.Line - line })
 		existing[i].Row = &s.Rows[at]
 	}
 	slices.SortFunc(existing, func(a, b Edit) int { return a.Row.start - b.Row.start })
-	out, copied, unfinished := make([]byte, 0, len(s.content)+256*len(edits)), 0, s.Unfinished
+	out, copied, unfinished := make([]byte, 0, len(s.content)+256*len(edits)), 0, s.Unfinished && end == len(s.content)
 	add := func(text string) {
 		raw, _ := s.Charset.encode(text) // see Edit
 		out = append(out, raw...)
@@ -216,7 +224,7 @@ func (s *Sheet) Apply(edits []Edit) []byte {
 			unfinished = false
 		}
 	}
-	out = append(out, s.content[copied:]...)
+	out = append(out, s.content[copied:end]...)
 	empty := s.quote("", !slices.Contains(s.quoted, false))
 	for _, e := range edits {
 		if e.Row != nil {
@@ -228,7 +236,7 @@ func (s *Sheet) Apply(edits []Edit) []byte {
 		}
 		add(s.format(slices.Repeat([]string{empty}, len(s.Columns)), e.Cells) + s.LineEnding)
 	}
-	return out
+	return append(out, s.content[end:]...)
 }
 
 // format returns a row from its raw cells and the changed texts.

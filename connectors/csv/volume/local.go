@@ -79,6 +79,21 @@ func (d localDir) create(name string, content []byte, like fs.FileInfo) error {
 	return f.Close()
 }
 
+// swap prefers an exchange, which also catches a file that another program renames to to at this moment.
+func (d localDir) swap(from, to, keep string) error {
+	if err := d.Rename(from, keep); err != nil {
+		return err
+	}
+	if d.exchange(keep, to) {
+		return nil
+	}
+	if err := d.Rename(keep, from); err != nil {
+		return err
+	}
+	_ = d.Link(to, keep) // see fileSystem
+	return d.rename(from, to)
+}
+
 func (d localDir) rename(from, to string) error {
 	if err := d.Rename(from, to); err != nil {
 		return err

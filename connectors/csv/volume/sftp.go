@@ -203,6 +203,15 @@ func copyRemoteOwner(f *sftp.File, like fs.FileInfo) {
 	}
 }
 
+func (r *remote) swap(from, to, keep string) error {
+	if _, ok := r.client.HasExtension("hardlink@openssh.com"); ok {
+		_ = r.client.Link(r.path(to), r.path(keep)) // see fileSystem
+	}
+	return r.rename(from, to)
+}
+
+func (*remote) use(string) Use { return MaybeOpen }
+
 // rename does not fall back to deleting the target first, because readers would then miss the file.
 func (r *remote) rename(from, to string) error {
 	rename, note := r.client.PosixRename, ""

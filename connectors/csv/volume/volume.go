@@ -41,6 +41,9 @@ type fileSystem interface {
 	// owner and group as far as the account may set them.
 	create(name string, content []byte, like fs.FileInfo) error
 	rename(from, to string) error
+	// swap renames from to to. The file that was at to gets the name keep, if the file system can do that.
+	swap(from, to, keep string) error
+	use(name string) Use
 	Remove(name string) error
 }
 
@@ -175,19 +178,47 @@ func changedIfMissing(err error) error {
 	return err
 }
 
+// Use is whether a program has a file open for writing.
+type Use uint8
+
+// The values of Use.
+const (
+	MaybeOpen Use = iota // the file system does not tell
+	StillOpen
+	Closed
+)
+
+// Use returns whether a program has a file open for writing.
+func (v *Volume) Use(ctx context.Context, name string) (use Use) {
+	_ = v.do(ctx, func(dir fileSystem) error { // a failure leaves it unknown
+		use = dir.use(name)
+		return nil
+	})
+	return use
+}
+
+// Remove removes a file.
+func (v *Volume) Remove(ctx context.Context, name string) error {
+	return v.do(ctx, func(dir fileSystem) error { return dir.Remove(name) })
+}
+
+// HiddenName returns a new name for a file that belongs to the named one.
+func HiddenName(name string) string { return "." + name + "." + rand.Text()[:8] + ".entente" }
+
 // Replace writes content to a temporary file and renames that to old.Name. It returns ErrChanged unless
 // the file still has the Info old and the content before. If before is nil, the file must not exist.
 // Unless the error wraps ErrAmbiguous, a failure leaves the file as it was.
 //
-// No file system can compare and rename in one step. The comparison is therefore the last step before
-// the rename, and a change in between is lost.
-func (v *Volume) Replace(ctx context.Context, old Info, before, content []byte) (info Info, err error) {
+// No file system can compare and rename in one step, and a program may have the file open. So the old file gets the name
+// keep, unless that is empty or the file system has no hard links. After a failure or a crash, keep may instead name the
+// present file or the new content.
+func (v *Volume) Replace(ctx context.Context, old Info, before, content []byte, keep string) (info Info, err error) {
 	if len(content) > MaxSize {
 		return info, ErrTooLarge
 	}
 	err = v.do(ctx, func(dir fileSystem) error {
-		temp := "." + old.Name + "." + rand.Text()[:8] + ".entente"
-		info, err = replace(dir, temp, old, before, content)
+		temp := HiddenName(old.Name)
+		info, err = replace(dir, temp, keep, old, before, content)
 		if err != nil {
 			_ = dir.Remove(temp) // a leftover is never read
 		}
@@ -196,7 +227,7 @@ func (v *Volume) Replace(ctx context.Context, old Info, before, content []byte) 
 	return info, err
 }
 
-func replace(dir fileSystem, temp string, old Info, before, content []byte) (Info, error) {
+func replace(dir fileSystem, temp, keep string, old Info, before, content []byte) (Info, error) {
 	like, err := dir.Lstat(old.Name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -218,7 +249,12 @@ func replace(dir fileSystem, temp string, old Info, before, content []byte) (Inf
 	if err := checkUnchanged(dir, old, before); err != nil {
 		return Info{}, err
 	}
-	if err := dir.rename(temp, old.Name); err != nil {
+	if keep == "" {
+		err = dir.rename(temp, old.Name)
+	} else {
+		err = dir.swap(temp, old.Name, keep)
+	}
+	if err != nil {
 		return Info{}, err
 	}
 	return infoOf(old.Name, written), nil

@@ -271,7 +271,7 @@ func newInboxResolve() *cobra.Command {
 
   retry, skip, acknowledge  try the changes again, give them up, or leave them waiting without an alert
   pair                      save the counterparts in --pair, and retry
-  approve, reject, always   decide on a mass change; always also allows such edits of the table from now on
+  approve, reject, always   decide on a mass change; always also allows such changes of the table or file from now on
   keep, restore             close conflicts with the current value, or one conflict with the replaced value
   mine, theirs              choose whose values rows with the same primary key get
   match, copy               link the records that both sides had before the sync, or copy them

@@ -341,11 +341,14 @@ func (f *syncCreation) create(c *Session, systems []*system) (*display.Sync, err
 			return nil, err
 		}
 	}
+	printed, err := confirmColumns(c, req, systems)
+	if err != nil {
+		return nil, err
+	}
 	resp, err := applyWithCounters(c, req)
-	var printed []string
 	if len(resp.GetPreparations()) > 0 && len(resp.Problems) == 0 {
-		printed = resp.Notes // those about new tables do not come again once the tables exist
-		render.PrintNotes(c.Command, printed)
+		render.PrintNotes(c.Command, display.Except(resp.Notes, printed))
+		printed = append(printed, resp.Notes...) // those about new tables do not come again once the tables exist
 		if err := confirmStatements(c.Command, resp.Preparations, systems); err != nil {
 			return nil, err
 		}
@@ -366,6 +369,23 @@ func (f *syncCreation) create(c *Session, systems []*system) (*display.Sync, err
 		c.PrintErrf("To keep the syncs apart, run: %s\n", c.CommandLine("sync edit", resp.Pact, "--pass-through=false"))
 	}
 	return display.FindSync(c.Ctx, c.API, resp.Pact)
+}
+
+// confirmColumns prints the notes of a sync with a file, which have the types of its columns, and asks whether to use those. It
+// returns the printed notes. Without a terminal, it leaves them to the caller.
+func confirmColumns(c *Session, req *adminv1.SyncChange, systems []*system) (printed []string, err error) {
+	if !render.CanAsk(c.Command) || !slices.ContainsFunc(systems, func(s *system) bool { return s.connector.UntypedColumns }) {
+		return nil, nil
+	}
+	proposal, err := withProgress(c, c.ProposeChange, req)
+	if len(proposal.GetProblems()) > 0 { // the caller reports them
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	render.PrintNotes(c.Command, proposal.Notes)
+	return proposal.Notes, render.Confirm(c.Command, "Are the types of the columns right?")
 }
 
 // askNewPeople asks what a new person becomes in each system that has both leads and contacts. Without a terminal, it

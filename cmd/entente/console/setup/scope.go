@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -223,7 +224,7 @@ func (f *scopeForm) mark(form *web.Form, problem *adminv1.Problem) {
 }
 
 // readColumns adds the controls for the key and the column types of the file that form names. A column's default is
-// the type of its field in terms, which may be nil. readColumns reports whether the form is complete: the user has
+// its detected type, unless its field in terms needs another. terms may be nil. readColumns reports whether the form is complete: the user has
 // seen those controls, or the connector needs none.
 func (f *scopeForm) readColumns(ctx context.Context, form *web.Form, terms *pact.Pact) bool {
 	if !f.Connector.UntypedColumns {
@@ -246,10 +247,12 @@ func (f *scopeForm) readColumns(ctx context.Context, form *web.Form, terms *pact
 	var defaultKey []string
 	for i, c := range resp.Columns {
 		key.Options = append(key.Options, web.Option{Value: c.Name, Label: c.Name})
-		control := web.Field{Name: f.Prefix + typesPrefix + c.Name, ID: fmt.Sprint("f-", f.Prefix, "type-", i), Label: "Type of " + c.Name, Options: columnTypes()}
+		control := web.Field{Name: f.Prefix + typesPrefix + c.Name, ID: fmt.Sprint("f-", f.Prefix, "type-", i), Label: "Type of " + c.Name, Options: columnTypes(c.DetectedType)}
 		if terms != nil {
 			if field, ok := terms.Field(crdt.Field(c.Field)); ok {
-				control.Value = defaultColumnTypes[field.Type]
+				if detected, _, _ := strings.Cut(c.DetectedType, " "); detected != defaultColumnTypes[field.Type] {
+					control.Value = defaultColumnTypes[field.Type]
+				}
 			}
 			if slices.Contains(terms.Key, crdt.Field(c.Field)) {
 				defaultKey = append(defaultKey, c.Name)
@@ -270,15 +273,16 @@ func (f *scopeForm) readColumns(ctx context.Context, form *web.Form, terms *pact
 	return seen
 }
 
-// columnTypes returns the common values of the CSV connector's setting types.
-func columnTypes() []web.Option {
+// columnTypes returns the common values of the CSV connector's setting types. The first leaves the type to the setup,
+// which shows it again in the preview.
+func columnTypes(detected string) []web.Option {
 	return web.Options(
-		"=Text", "integer=Whole number", "decimal=Decimal, such as 12.5", "decimal 0,=Decimal, such as 12,5", "bool=Yes or no",
+		"=As detected: "+cmp.Or(detected, "text"), "text=Text", "integer=Whole number", "decimal=Decimal, such as 12.5", "decimal 0,=Decimal, such as 12,5", "bool=Yes or no",
 		"date=Date, such as 2026-12-31", "date DD.MM.YYYY=Date, such as 31.12.2026", "date DD/MM/YYYY=Date, such as 31/12/2026",
 		"date MM/DD/YYYY=Date, such as 12/31/2026", "datetime=Time, such as 2026-12-31T09:30:00Z", "set=Several values, separated by |",
 	)
 }
 
 var defaultColumnTypes = map[pact.FieldType]string{
-	pact.TypeNumber: "integer", pact.TypeDecimal: "decimal", pact.TypeBool: "bool", pact.TypeDate: "date", pact.TypeDateTime: "datetime", pact.TypeTextSet: "set",
+	pact.TypeText: "text", pact.TypeNumber: "integer", pact.TypeDecimal: "decimal", pact.TypeBool: "bool", pact.TypeDate: "date", pact.TypeDateTime: "datetime", pact.TypeTextSet: "set",
 }

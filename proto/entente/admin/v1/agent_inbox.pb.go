@@ -297,6 +297,8 @@ type InboxItem struct {
 	Actions []InboxAction `protobuf:"varint,18,rep,packed,name=actions,proto3,enum=entente.admin.v1.InboxAction" json:"actions,omitempty"`
 	// True if one statement has emptied a table, or has edited most of its rows.
 	Statement bool `protobuf:"varint,19,opt,name=statement,proto3" json:"statement,omitempty"`
+	// True for the approval of changes in a file, which may be cut off or reformatted.
+	File bool `protobuf:"varint,60,opt,name=file,proto3" json:"file,omitempty"`
 	// Problem.subject and Problem.instance, if the item is a problem.
 	Subject  string `protobuf:"bytes,20,opt,name=subject,proto3" json:"subject,omitempty"`
 	Instance string `protobuf:"bytes,21,opt,name=instance,proto3" json:"instance,omitempty"`
@@ -467,6 +469,13 @@ func (x *InboxItem) GetActions() []InboxAction {
 func (x *InboxItem) GetStatement() bool {
 	if x != nil {
 		return x.Statement
+	}
+	return false
+}
+
+func (x *InboxItem) GetFile() bool {
+	if x != nil {
+		return x.File
 	}
 	return false
 }
@@ -1510,7 +1519,7 @@ var File_entente_admin_v1_agent_inbox_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\t\n" +
+	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x96\t\n" +
 	"\tInboxItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x04kind\x18\x02 \x01(\x0e2 .entente.admin.v1.InboxItem.KindR\x04kind\x12@\n" +
@@ -1531,7 +1540,8 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\aexample\x18\x10 \x01(\v2\x1d.entente.admin.v1.InboxRecordR\aexample\x12\x16\n" +
 	"\x06reason\x18\x11 \x01(\tR\x06reason\x127\n" +
 	"\aactions\x18\x12 \x03(\x0e2\x1d.entente.admin.v1.InboxActionR\aactions\x12\x1c\n" +
-	"\tstatement\x18\x13 \x01(\bR\tstatement\x12\x18\n" +
+	"\tstatement\x18\x13 \x01(\bR\tstatement\x12\x12\n" +
+	"\x04file\x18< \x01(\bR\x04file\x12\x18\n" +
 	"\asubject\x18\x14 \x01(\tR\asubject\x12\x1a\n" +
 	"\binstance\x18\x15 \x01(\tR\binstance\x12\x18\n" +
 	"\amessage\x18\x16 \x01(\tR\amessage\x12\x16\n" +

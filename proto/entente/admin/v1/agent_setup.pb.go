@@ -1676,7 +1676,9 @@ type SourceColumn struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The name in the form that a pact's field has, such as unit_cost for "Unit cost".
-	Field         string `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
+	Field string `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
+	// The type and format that the column's cells have, as in the setting types, such as "decimal 0,00". It is empty for text.
+	DetectedType  string `protobuf:"bytes,60,opt,name=detected_type,json=detectedType,proto3" json:"detected_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1721,6 +1723,13 @@ func (x *SourceColumn) GetName() string {
 func (x *SourceColumn) GetField() string {
 	if x != nil {
 		return x.Field
+	}
+	return ""
+}
+
+func (x *SourceColumn) GetDetectedType() string {
+	if x != nil {
+		return x.DetectedType
 	}
 	return ""
 }
@@ -3941,10 +3950,11 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x86\x01\n" +
 	"\x13ListColumnsResponse\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x128\n" +
-	"\acolumns\x18\x02 \x03(\v2\x1e.entente.admin.v1.SourceColumnR\acolumns\"8\n" +
+	"\acolumns\x18\x02 \x03(\v2\x1e.entente.admin.v1.SourceColumnR\acolumns\"]\n" +
 	"\fSourceColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05field\x18\x02 \x01(\tR\x05field\"\xab\x03\n" +
+	"\x05field\x18\x02 \x01(\tR\x05field\x12#\n" +
+	"\rdetected_type\x18< \x01(\tR\fdetectedType\"\xab\x03\n" +
 	"\tSetupSide\x12\x1e\n" +
 	"\n" +
 	"connection\x18\x01 \x01(\tR\n" +

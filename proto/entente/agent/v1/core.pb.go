@@ -930,6 +930,7 @@ func (x *WorkState) GetReason() string {
 type Tombstone struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AtMillis      int64                  `protobuf:"varint,1,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"` // on the system's clock; 0 if unknown
+	Doubtful      bool                   `protobuf:"varint,60,opt,name=doubtful" json:"doubtful,omitempty"`                // see connectors.Tombstone
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -969,6 +970,13 @@ func (x *Tombstone) GetAtMillis() int64 {
 		return x.AtMillis
 	}
 	return 0
+}
+
+func (x *Tombstone) GetDoubtful() bool {
+	if x != nil {
+		return x.Doubtful
+	}
+	return false
 }
 
 // Wait is a row of the table of waits. Most are empty, because the key has the subject and what it waits for.
@@ -2732,9 +2740,10 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\amissing\x18\b \x01(\bR\amissing\x12\x1a\n" +
 	"\brevision\x18\t \x01(\tR\brevision\x12\x16\n" +
 	"\x06reason\x18\n" +
-	" \x01(\tR\x06reason\"(\n" +
+	" \x01(\tR\x06reason\"D\n" +
 	"\tTombstone\x12\x1b\n" +
-	"\tat_millis\x18\x01 \x01(\x03R\batMillis\"U\n" +
+	"\tat_millis\x18\x01 \x01(\x03R\batMillis\x12\x1a\n" +
+	"\bdoubtful\x18< \x01(\bR\bdoubtful\"U\n" +
 	"\x04Wait\x12!\n" +
 	"\fsince_millis\x18\x01 \x01(\x03R\vsinceMillis\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x16\n" +
