@@ -52,7 +52,7 @@ func TestPactFromFile(t *testing.T) {
 		t.Error("a viewer has read the file")
 	}
 	resp := must(f.ListColumns(t.Context(), req))
-	if len(resp.Problems) > 0 || len(resp.Columns) != 3 || resp.Columns[0].Field != "asset_tag" {
+	if len(resp.Problems) > 0 || len(resp.Columns) != 3 || resp.Columns[0].Field != "asset_tag" || resp.Columns[1].DetectedType != "decimal 0.00" {
 		t.Fatal(resp)
 	}
 	terms := f.created[crdt.Pact(f.createNew(&adminv1.SyncChange{Partner: "globex"}, &adminv1.SetupSide{Connection: "csv", Scope: scope}).Pact)]

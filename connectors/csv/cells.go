@@ -133,7 +133,7 @@ func (v *version) readRow(e entry, was *knownRow) entry {
 		}
 		if cell != before {
 			row.unmark(c.title)
-			if isKnown && (c.means(text, before) || reformat.LosesCharacters(before, text, c.lacks)) {
+			if isKnown && (c.means(text, before) || text == " "+before || reformat.LosesCharacters(before, text, c.lacks)) {
 				row.Doubtful = append(row.Doubtful, c.title)
 			}
 		}

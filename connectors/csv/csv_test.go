@@ -180,6 +180,7 @@ func TestMissingColumnIsUnknown(t *testing.T) {
 func TestNewFileWithoutKeyColumn(t *testing.T) {
 	for content, want := range map[string]string{
 		"mail,name\n": `needs exactly one column "id", but has the columns ["mail" "name"]`,
+		"ID,name\n":   `but spells it "ID"`,
 		"no\tname\n":  `but has the columns ["no" "name"]`,
 	} {
 		_, err := newFixture(t, csv.Scope{}, content).changes()

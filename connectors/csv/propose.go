@@ -24,6 +24,8 @@ var (
 	amountName = regexp.MustCompile(`(?i)pri[cx]|preis|cost|kost|amount|betrag|montant|total|summe|weight|gewicht|poids|rate`)
 	// commaPlaces matches a decimal comma and its places.
 	commaPlaces = regexp.MustCompile(`,\d+`)
+	// scientific matches a number with an exponent, but no code such as 12E3.
+	scientific  = regexp.MustCompile(`[.,]\d+[eE][+-]`)
 	needsQuotes = regexp.MustCompile(`[^\w./=,-]`)
 )
 
@@ -104,6 +106,7 @@ type proposal struct {
 	names []string
 	rows  int
 	cells map[string][]string // by column, without empty ones
+	lines map[string][]int    // of those cells
 	// numbers and dates are the notations that the unambiguous columns agree on.
 	numbers, dates notation
 	// lists has the columns whose commas may separate values; see possibleLists.
@@ -115,7 +118,7 @@ type proposal struct {
 }
 
 func newProposal(s *sheet.Sheet, flag string) *proposal {
-	p := &proposal{sheet: s, names: uniqueNames(s.Columns), cells: map[string][]string{}, flag: flag, scope: map[string]string{}}
+	p := &proposal{sheet: s, names: uniqueNames(s.Columns), cells: map[string][]string{}, lines: map[string][]int{}, flag: flag, scope: map[string]string{}}
 	rows := make([][]string, len(s.Rows))
 	for i := range s.Rows {
 		if s.Rows[i].Problem == "" {
@@ -126,15 +129,23 @@ func newProposal(s *sheet.Sheet, flag string) *proposal {
 		rows[i] = nil
 		p.note("line %d looks like a line of totals; it is not synced, and waits in the inbox", s.Rows[i].Line)
 	}
-	for _, cells := range rows {
+	spaced := 0 // rows
+	for i, cells := range rows {
 		if cells != nil {
 			p.rows++
+		}
+		if len(cells) > 1 && strings.HasPrefix(cells[1], " ") {
+			spaced++
 		}
 		for column, cell := range cells {
 			if cell = strings.TrimSpace(cell); cell != "" {
 				p.cells[s.Columns[column]] = append(p.cells[s.Columns[column]], cell)
+				p.lines[s.Columns[column]] = append(p.lines[s.Columns[column]], s.Rows[i].Line)
 			}
 		}
+	}
+	if 2*spaced > p.rows {
+		p.note("a space follows the delimiter, and is synced as a part of each text; to avoid that, save the file without those spaces")
 	}
 	var numbers, dates tally
 	p.lists = p.possibleLists()
@@ -237,7 +248,7 @@ func (p *proposal) proposeKey(system string, wanted []string, generated bool) (k
 
 func isNumber(cell string, european bool) bool {
 	n, ok := reformat.ParseNumber(cell, european)
-	return ok && n.Unit != "%" && !strings.ContainsAny(cell, "eE") && !isCode(cell, 1)
+	return ok && n.Unit != "%" && (!strings.ContainsAny(cell, "eE") || scientific.MatchString(cell) && !reformat.IsShortened(cell)) && !isCode(cell, 1)
 }
 
 func isDate(cell string, european bool) bool {
@@ -269,7 +280,23 @@ func (p *proposal) proposeType(name, wanted string) string {
 	if american, european := fitNotations(cells, isDate); (american || european) && accepts("date", "datetime") {
 		return p.dateType(name, wanted, american, european)
 	}
+	if !codeName.MatchString(name) && !keyName.MatchString(name) {
+		p.noteOutlier(name, "number", isNumber)
+		p.noteOutlier(name, "date", isDate)
+	}
 	return ""
+}
+
+// noteOutlier notes the first cell that keeps a column from having the type of most of its cells.
+func (p *proposal) noteOutlier(name, kind string, valid func(cell string, european bool) bool) {
+	cells := p.cells[name]
+	for _, european := range []bool{false, true} {
+		isOutlier := func(cell string) bool { return !valid(cell, european) }
+		if n := len(lists.Filter(cells, isOutlier)); n > 0 && 2*n < len(cells) {
+			p.note("column %q stays text, because line %d has no %s like the others", name, p.lines[name][slices.IndexFunc(cells, isOutlier)], kind)
+			return
+		}
+	}
 }
 
 func boolType(cells []string, wanted bool) string {

@@ -66,6 +66,10 @@ func TestProposeScope(t *testing.T) {
 			content: "id,born,day\n1,12/25/48,25/11/2026\n2,1/2/99,26.11.2026\n",
 			scope:   "delimiter:, encoding:utf-8 key:id", note: "two digits.*different ways",
 		},
+		"other spellings": {
+			content: "id, a, b, c\n1, 1.5E+03, \u22127, 1\n2, 9.9E-01, 3, n/a\n3, 2.0, 4, 2\n",
+			scope:   "delimiter:, encoding:utf-8 key:id types/a:decimal 0.0 types/b:integer", note: "a space follows the delimiter.*line 3 has no number",
+		},
 		"types of a pact": {
 			content: "id;n;price;day\n1;2;3;\n", types: map[string]string{"n": "text", "price": "decimal", "day": "date"},
 			scope: "delimiter:; encoding:utf-8 key:id types/day:date types/price:decimal 0,",

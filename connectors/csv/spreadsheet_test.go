@@ -239,6 +239,7 @@ func TestLineOfTotalsWaits(t *testing.T) {
 	}
 	f := newFixture(t, csv.Scope{}, rows+"Total,oil,7\nE,,8\n")
 	f.readAll("Total", "E")
+	newFixture(t, csv.Scope{}, rows+"Total,3,6.5\nE,e,8\n").wantHeld("Total", "line of totals")
 }
 
 func TestTitleAboveTheHeader(t *testing.T) {

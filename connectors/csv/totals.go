@@ -15,8 +15,8 @@ var totalWords = strings.Fields(`total totals grandtotal subtotal sum summe gesa
 	totalgénéral soustotal totale totaal totalt suma summa razem итого всего 合计 总计 合計 総計 합계`)
 
 // findTotals returns the indexes of the rows that seem to add up others. Only those for which isNew is true are considered. Such
-// a row has only numbers after its label. Either the label is a word such as Total, and the row is the last or has an empty
-// cell. Or the row lacks a cell that all above it have, and one of its numbers is their sum. A nil row is malformed.
+// a row has only numbers after its label. If the label is a word such as Total, the row is the last, has an empty cell, or has
+// a sum of the rows above it. With another label, it has such a sum and lacks a cell that all those rows have. A nil row is malformed.
 func findTotals(rows [][]string, isNew func(i int) bool) (totals []int) {
 	hadGap := map[int]bool{} // by column
 	for i, cells := range rows {
@@ -27,7 +27,7 @@ func findTotals(rows [][]string, isNew func(i int) bool) (totals []int) {
 			}
 		}
 		label := slices.IndexFunc(cells, func(cell string) bool { return strings.TrimSpace(cell) != "" })
-		if i == 0 || label < 0 || !hasGap && i < len(rows)-1 || !isNew(i) {
+		if i == 0 || label < 0 || !isNew(i) {
 			continue
 		}
 		word := strings.Map(func(r rune) rune {
@@ -37,7 +37,10 @@ func findTotals(rows [][]string, isNew func(i int) bool) (totals []int) {
 			return unicode.ToLower(r)
 		}, cells[label])
 		isLabeled := slices.Contains(totalWords, word)
-		if (isLabeled || hasFirstGap && word != "") && hasOnlyNumbers(cells[label+1:]) && (isLabeled || hasSum(cells, rows[:i])) {
+		if !isLabeled && (!hasFirstGap || word == "") || !hasOnlyNumbers(cells[label+1:]) {
+			continue
+		}
+		if isLabeled && (hasGap || i == len(rows)-1) || hasSum(cells, rows[:i]) {
 			totals = append(totals, i)
 		}
 	}

@@ -288,7 +288,9 @@ func (v *version) keyColumnError(name string, isNew bool) error {
 		return waiting(v.info.Name, "%s", describeTitle(line))
 	}
 	message := fmt.Sprintf("%s needs exactly one column %q", v.info.Name, name)
-	if isNew && len(columns) > 0 {
+	if i := slices.IndexFunc(columns, func(c string) bool { return c != name && strings.EqualFold(c, name) }); i >= 0 {
+		message += fmt.Sprintf(", but spells it %q", columns[i])
+	} else if isNew && len(columns) > 0 {
 		message += fmt.Sprintf(", but has the columns %.60q", columns[:min(len(columns), maxListed)])
 		if len(columns) > maxListed {
 			message += " and more"

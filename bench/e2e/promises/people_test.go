@@ -224,12 +224,13 @@ func (r *run) remove(l *link) {
 	if l.from.remove == nil || l.from.has(sink) {
 		return
 	}
-	r.createShared(l, r.promised(l, sharedRecord, 0), false) // first, because a file that loses its last row looks cut off
+	hasRows := func(s *system) bool { return s.has(rows) || s.connector == "csv" }
+	r.createShared(l, r.promised(l, sharedRecord, 0), false)
 	r.eachRecord(l, func(marker string, t day.Ticket) {
 		// The cells for the deleted record end here, on both sides.
 		r.retire(l.from, t)
 		c := &cell{change: change{deletion.change, l.from, marker, 0}, to: l.to, want: present, field: "title"}
-		if deletion.want[l.direction] == ifGranted && (l.from.traits&l.to.traits&(rows|events)) != 0 {
+		if deletion.want[l.direction] == ifGranted && (hasRows(l.from) && hasRows(l.to) || l.from.traits&l.to.traits&events != 0) {
 			other, _ := r.find(l.to, marker)
 			r.retire(l.to, other)
 			c.want = absent

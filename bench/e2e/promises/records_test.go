@@ -259,6 +259,7 @@ func csvFile(s *site) *system {
 		scope: map[string]string{"file": filepath.Base(path), "generate_key": "true"},
 		remove: func(key connectors.Key) error {
 			replace(key, "")
+			rig.WriteFile(s.t, path+".done", "") // otherwise the missing row asks
 			return nil
 		},
 		person: records{

@@ -25,7 +25,7 @@ const (
 const legend = `1. In a help desk as an internal note or file, as far as the system has those.
 2. Where the desk cannot keep it internal and others than staff read it, it stays behind, and the setup says so.
 3. The ticket's requester can read it.
-4. The deletion of a database's row or a calendar's event arrives.
+4. The deletion of a database's row or a calendar's event arrives. That of a CSV file's row arrives once it is confirmed.
 5. Within one company. A partner's issue stays, unless the partner offers it.
 
 Jira, ServiceNow and ServiceDesk Plus do not tie a file to its comment. There, a file that no comment shows

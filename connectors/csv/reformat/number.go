@@ -37,7 +37,7 @@ var (
 // ParseNumber reads a number with a decimal point or, if comma is set, a decimal comma. It may have
 // thousands separators, an exponent, a unit, and parentheses for a negative value.
 func ParseNumber(text string, comma bool) (n Number, ok bool) {
-	text = strings.TrimSpace(text)
+	text = strings.ReplaceAll(strings.TrimSpace(text), "\u2212", "-") // the typographic minus sign
 	if inner, open := strings.CutPrefix(text, "("); open && strings.HasSuffix(inner, ")") {
 		text = "-" + strings.TrimSuffix(inner, ")")
 	}
