@@ -89,7 +89,7 @@ func (c *column) means(text, cell string) bool {
 	if v, valid := c.format.decode(c.title, cell); valid && !v.IsNull() && c.hasNotation() && (c.shows(text, false, v) || c.shows(text, true, v)) {
 		return true
 	}
-	return reformat.Compare(c.format.unescape(c.title, cell), c.format.unescape(c.title, text), c.lacks) != reformat.Edit
+	return reformat.Explains(c.format.unescape(c.title, cell), c.format.unescape(c.title, text), c.lacks)
 }
 
 // isWhole reports whether a text cannot be the start of a longer cell in the column's format.

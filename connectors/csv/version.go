@@ -116,7 +116,7 @@ func (v *version) nameColumns(old *baseline) {
 	v.names = slices.Clone(v.sheet.Columns)
 	for i, name := range v.names {
 		if i < len(old.Columns) && !slices.Contains(v.sheet.Columns, old.Columns[i]) && !slices.Contains(old.Columns, name) &&
-			reformat.Compare(old.Columns[i], name, lacks) != reformat.Edit {
+			reformat.Explains(old.Columns[i], name, lacks) {
 			v.names[i] = old.Columns[i]
 		}
 	}

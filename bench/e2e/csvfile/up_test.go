@@ -5,8 +5,11 @@ package csvfile_test
 import (
 	"database/sql"
 	"fmt"
+	"io"
+	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -246,4 +249,21 @@ func TestRowsAppendedToAnOpenFile(t *testing.T) {
 	s.awaitTable("sku, name", "A:y B:b C:c D:d")
 	s.awaitFile("sku,name\nA,y\nB,b\nC,c\nD,d\n")
 	s.awaitInbox("")
+}
+
+func TestConsoleShowsTheDetectedTypes(t *testing.T) {
+	s := up(t, "sku;price\nA;1,50\n")
+	s.exec("CREATE TABLE other (id integer PRIMARY KEY)")
+	s.Entente("sync", "connect", "csv", "--url", "file://"+filepath.Join(s.Dir, "files"))
+	s.Entente("sync", "connect", "files/shop.db")
+	console, err := rig.SignIn(nil, s.Log())
+	check(t, err)
+	resp, err := console.PostForm(console.URL+"/setup/connect?job=databases", url.Values{"a": {"use:csv"}, "b": {"use:shop"}, "a.file": {"items.csv"}})
+	check(t, err)
+	defer resp.Body.Close()
+	page, err := io.ReadAll(resp.Body)
+	check(t, err)
+	if !regexp.MustCompile(`name="a.types/price"[^>]*>\s*<option value=""[^>]*>[^<]*decimal 0,00<`).Match(page) {
+		t.Errorf("the form lacks the type of the price:\n%s", page)
+	}
 }

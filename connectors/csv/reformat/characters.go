@@ -71,7 +71,7 @@ func (m matcher) MatchString(text string) bool {
 }
 
 // LosesCharacters reports whether an edited text has lost characters of before to a wrong encoding in the same save. lacks is
-// as for [Compare].
+// as for [Explains].
 func LosesCharacters(before, after string, lacks func(rune) bool) bool {
 	if isASCII(before) {
 		return false

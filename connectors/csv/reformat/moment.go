@@ -216,25 +216,19 @@ func (d date) shows(original date) bool {
 	return sameYear && d.day == original.day
 }
 
-func compareMoments(before, after string) Change {
+func showsMoment(before, after string) bool {
 	a, ok := ParseMoment(before)
 	if !ok {
-		return Edit
+		return false
 	}
 	if c := minutesOnly.FindStringSubmatch(after); c != nil && a.fraction != "" {
 		if ahead := (atoi(c[1])*60 + atoi(c[2]) - a.minute*60 - a.second + 3600) % 3600; ahead <= 1 {
-			return Loss
+			return true
 		}
 	}
 	b, ok := ParseMoment(after)
-	if !ok || a.hour != b.hour || a.minute != b.minute || a.offset != b.offset || b.hasSeconds && a.second != b.second ||
-		!strings.HasPrefix(a.fraction+"000000000", b.fraction) || !showsDate(&a, &b) {
-		return Edit
-	}
-	if len(a.parts) == 2 || len(a.parts) == 3 && !a.IsOutput() || a.second != b.second || len(a.fraction) > len(b.fraction) {
-		return Loss
-	}
-	return Form
+	return ok && a.hour == b.hour && a.minute == b.minute && a.offset == b.offset && (!b.hasSeconds || a.second == b.second) &&
+		strings.HasPrefix(a.fraction+"000000000", b.fraction) && showsDate(&a, &b)
 }
 
 func showsDate(before, after *Moment) bool {

@@ -140,18 +140,14 @@ func IsShortened(text string) bool {
 	return strings.Contains(text, "E+") && shortened.MatchString(strings.TrimSpace(text))
 }
 
-// compareNumbers does not know the locale of either text, and tries both.
-func compareNumbers(before, after string) Change {
+// showsNumber does not know the locale of either text, and tries both.
+func showsNumber(before, after string) bool {
 	for _, commas := range [][2]bool{{false, false}, {false, true}, {true, true}, {true, false}} {
 		a, isNumber := ParseNumber(before, commas[0])
 		b, stillIs := ParseNumber(after, commas[1])
-		switch {
-		case !isNumber || !stillIs || a.Unit != b.Unit || !b.Shows(a):
-		case a.mantissa+b.mantissa > 0 || !a.equal(b) || HasZeroOrPlus(strings.TrimSpace(before)):
-			return Loss
-		default:
-			return Form
+		if isNumber && stillIs && a.Unit == b.Unit && b.Shows(a) {
+			return true
 		}
 	}
-	return Edit
+	return false
 }

@@ -1,7 +1,7 @@
 // Package reformat recognizes what a spreadsheet does to the cells of a CSV file that it opens and saves.
 //
 // A spreadsheet converts each cell that looks like a number, a date or a truth value, and saves it as it is
-// displayed in the user's locale. [Compare] tells the result from an edit. [ParseNumber] and [ParseMoment]
+// displayed in the user's locale. [Explains] tells the result from an edit. [ParseNumber] and [ParseMoment]
 // read it. The package is pure.
 //
 // It imports nothing else of connectors.
@@ -16,16 +16,6 @@ import (
 	"unicode/utf8"
 )
 
-// Change classifies the difference between two texts of a cell.
-type Change uint8
-
-// Changes.
-const (
-	Edit Change = iota // no spreadsheet would turn the one into the other
-	Form               // the texts are equal, or show the same value
-	Loss               // a part of the text is gone, such as leading zeros, digits or characters
-)
-
 var (
 	// formulaError matches what Excel, LibreOffice and Google Sheets show for a formula that fails.
 	formulaError = regexp.MustCompile(`^(#[\p{Lu}/0¡¿]+[?!]|#N/?[AV]|(Err|Fehler) ?:\d{3})$`)
@@ -35,30 +25,27 @@ var (
 	lineEndings  = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 )
 
-// Compare classifies the change of a cell from before to after. lacks reports whether the encoding of the
+// Explains reports whether a spreadsheet may turn the text before into after. lacks reports whether the encoding of the
 // saved file may lack a character.
-func Compare(before, after string, lacks func(rune) bool) Change {
+func Explains(before, after string, lacks func(rune) bool) bool {
 	if before == after || lineEndings.Replace(before) == lineEndings.Replace(after) {
-		return Form
+		return true
 	}
 	if strings.TrimSpace(before) == "" || strings.TrimSpace(after) == "" {
-		return Edit
+		return false
 	}
 	if quoted, ok := strings.CutPrefix(before, `="`); ok && strings.TrimSuffix(quoted, `"`) == after {
-		return Loss // exports write ="007" to keep the zeros
+		return true // exports write ="007" to keep the zeros
 	}
 	if isEvaluated(before, after) || !isASCII(before) && garbled(lineEndings.Replace(before), lacks).MatchString(lineEndings.Replace(after)) {
-		return Loss
+		return true
 	}
 	if a, ok := ParseBool(before); ok {
 		if b, ok := ParseBool(after); ok && a == b && after == strings.ToUpper(after) {
-			return Form
+			return true
 		}
 	}
-	if change := compareNumbers(before, after); change != Edit {
-		return change
-	}
-	return compareMoments(before, after)
+	return showsNumber(before, after) || showsMoment(before, after)
 }
 
 // isEvaluated reports whether after is the result of taking before for a formula, as with +49-30-1234.

@@ -4,9 +4,9 @@ import "testing"
 
 func lacks(r rune) bool { return r > 0xff }
 
-func TestCompare(t *testing.T) {
-	for want, pairs := range map[Change][][2]string{
-		Loss: {
+func TestExplains(t *testing.T) {
+	for want, pairs := range map[bool][][2]string{
+		true: {
 			{"01067", "1067"},
 			{"+49301234", "49301234"},
 			{"+4930123456789", "4,93012E+12"},
@@ -36,8 +36,6 @@ func TestCompare(t *testing.T) {
 			{"螺栓 😀", "?? ??"},
 			{"Säge", "SÃ¤ge"},
 			{"Säge", "S\ufffdge"},
-		},
-		Form: {
 			{"12.50", "12.5"},
 			{"12.50", "12,5"},
 			{"1234.5", "1.234,50"},
@@ -54,7 +52,7 @@ func TestCompare(t *testing.T) {
 			{"9:05", "09:05:00 AM"},
 			{"a\r\nb", "a\nb"},
 		},
-		Edit: {
+		false: {
 			{"01067", "1068"},
 			{"1067", ""},
 			{"", "0"},
@@ -81,10 +79,10 @@ func TestCompare(t *testing.T) {
 		},
 	} {
 		for _, pair := range pairs {
-			if got := Compare(pair[0], pair[1], lacks); got != want {
-				t.Errorf("Compare(%q, %q) = %d, want %d", pair[0], pair[1], got, want)
+			if got := Explains(pair[0], pair[1], lacks); got != want {
+				t.Errorf("Explains(%q, %q) = %v, want %v", pair[0], pair[1], got, want)
 			}
-			if want != Edit && !IsIrregular(pair[0]) && Fingerprint(pair[0]) != Fingerprint(pair[1]) {
+			if want && !IsIrregular(pair[0]) && Fingerprint(pair[0]) != Fingerprint(pair[1]) {
 				t.Errorf("%q and %q have different fingerprints", pair[0], pair[1])
 			}
 		}
