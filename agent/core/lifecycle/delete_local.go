@@ -94,7 +94,7 @@ func holdDelete(p *plan.FieldPlanner, life *crdt.Register, d plan.LocalDeletion)
 	h.Version = life.Op.ID()
 	missing := h
 	missing.Message = "the row is missing from the file, which may be cut off"
-	if p.HoldIfDoubtful(model.BrakeDeleteOut, missing, d.Doubtful && p.Sys.Brakes[model.BrakeDeleteOut] != model.BrakeOff) {
+	if plan.HoldIfDoubtful(p.Planner, model.BrakeDeleteOut, missing, d.Doubtful && p.Sys.Brakes[model.BrakeDeleteOut] != model.BrakeOff) {
 		return true
 	}
 	return p.ApplyBrake(model.BrakeDeleteOut, h)

@@ -14,7 +14,7 @@ import (
 
 // HoldIfDoubtful opens the hold h of a brake if a local change in a file is doubtful and not approved, and reports whether it did.
 // It closes that hold once the doubt has ended. If the result is false, the caller goes on to [Planner.ApplyBrake].
-func (p *Planner) HoldIfDoubtful(kind model.BrakeKind, h model.Hold, doubtful bool) (held bool) {
+func HoldIfDoubtful(p *Planner, kind model.BrakeKind, h model.Hold, doubtful bool) (held bool) {
 	if !p.Sys.Capabilities.File {
 		return false
 	}
@@ -42,5 +42,5 @@ func holdDoubtfulEdit(p *FieldPlanner, f crdt.Field, h model.Hold) (stopped bool
 	}
 	doubtful := len(p.Rec.Doubtful) > 0 && slices.ContainsFunc(p.Locals(f), func(name string) bool { return slices.Contains(p.Rec.Doubtful, name) })
 	h.Message = "a spreadsheet may have changed this cell by itself, as it turns 007 into 7"
-	return p.HoldIfDoubtful(model.BrakeChangeOut, h, doubtful)
+	return HoldIfDoubtful(p.Planner, model.BrakeChangeOut, h, doubtful)
 }
