@@ -147,6 +147,9 @@ type Tombstone struct {
 	By Actor
 	// Successor is the row under its new key, if it was not deleted but an update has changed its key. It is listed too.
 	Successor *Record
+	// Doubtful means that the row is only missing from a file, which may be cut off. The agent asks before it sends the
+	// deletion. Listing the key again without Doubtful settles that. It requires Capabilities.File.
+	Doubtful bool
 }
 
 // ReadResult is the outcome of reading one key.

@@ -293,6 +293,11 @@ func (v *inboxView) addBrakes(all []*inboxEntry) []*inboxEntry {
 			if slices.Contains(s.Guards, name) {
 				e.AlwaysSystems = append(e.AlwaysSystems, v.alwaysSystems(s.System, kind)...)
 			}
+			if system := v.System(s.System); system != nil && system.Capabilities().File {
+				if e.File = true; kind == model.BrakeDeleteOut {
+					e.AlwaysSystems = lists.Add(e.AlwaysSystems, s.System)
+				}
+			}
 			if len(e.AlwaysSystems) > 0 {
 				e.Actions = append(e.Actions, admin.Always)
 			}

@@ -129,6 +129,13 @@ func labelTemplate(item *adminv1.InboxItem, action adminv1.InboxAction) Label {
 	isEntry := pact.FieldType(item.Field.GetType()).IsCollection()
 	isLoss, isReload := item.Code == model.BrakeDeleteOut.Code(), item.Code == model.BrakeRestored.Code() && item.Statement
 	switch {
+	case action == admin.Always && item.File:
+		return Label{
+			"Delete {it/them}, and never ask again", "Every row that this file lacks from now on is deleted in {other}, even if the file is only cut off.",
+			"Approved {changes}. Rows that this file lacks need no approval from now on.",
+		}
+	case action == admin.Reject && item.File && item.Code == model.BrakeDeleteOut.Code():
+		return Label{"Put {it/them} back into the file", "A file that is only read does not get its rows back. They then stay in {other}.", "Rejected {changes}."}
 	case action == admin.Always && (isLoss || isReload):
 		return Label{
 			"Always allow for this table", "These changes are sent. So is every later delete or reload of this table, even if it empties the table by accident.",

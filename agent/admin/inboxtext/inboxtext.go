@@ -169,6 +169,9 @@ func variantsOf(item *adminv1.InboxItem) (all []string) {
 	if item.ReusedIds {
 		all = append(all, "/reused")
 	}
+	if item.File {
+		all = append(all, "/file")
+	}
 	if item.Statement {
 		all = append(all, "/statement")
 	}

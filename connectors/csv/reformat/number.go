@@ -37,7 +37,7 @@ var (
 // ParseNumber reads a number with a decimal point or, if comma is set, a decimal comma. It may have
 // thousands separators, an exponent, a unit, and parentheses for a negative value.
 func ParseNumber(text string, comma bool) (n Number, ok bool) {
-	text = strings.TrimSpace(text)
+	text = strings.ReplaceAll(strings.TrimSpace(text), "\u2212", "-") // the typographic minus sign
 	if inner, open := strings.CutPrefix(text, "("); open && strings.HasSuffix(inner, ")") {
 		text = "-" + strings.TrimSuffix(inner, ")")
 	}
@@ -140,18 +140,14 @@ func IsShortened(text string) bool {
 	return strings.Contains(text, "E+") && shortened.MatchString(strings.TrimSpace(text))
 }
 
-// compareNumbers does not know the locale of either text, and tries both.
-func compareNumbers(before, after string) Change {
+// showsNumber does not know the locale of either text, and tries both.
+func showsNumber(before, after string) bool {
 	for _, commas := range [][2]bool{{false, false}, {false, true}, {true, true}, {true, false}} {
 		a, isNumber := ParseNumber(before, commas[0])
 		b, stillIs := ParseNumber(after, commas[1])
-		switch {
-		case !isNumber || !stillIs || a.Unit != b.Unit || !b.Shows(a):
-		case a.mantissa+b.mantissa > 0 || !a.equal(b) || HasZeroOrPlus(strings.TrimSpace(before)):
-			return Loss
-		default:
-			return Form
+		if isNumber && stillIs && a.Unit == b.Unit && b.Shows(a) {
+			return true
 		}
 	}
-	return Edit
+	return false
 }

@@ -4,9 +4,9 @@ import "testing"
 
 func lacks(r rune) bool { return r > 0xff }
 
-func TestCompare(t *testing.T) {
-	for want, pairs := range map[Change][][2]string{
-		Loss: {
+func TestExplains(t *testing.T) {
+	for want, pairs := range map[bool][][2]string{
+		true: {
 			{"01067", "1067"},
 			{"+49301234", "49301234"},
 			{"+4930123456789", "4,93012E+12"},
@@ -36,8 +36,6 @@ func TestCompare(t *testing.T) {
 			{"螺栓 😀", "?? ??"},
 			{"Säge", "SÃ¤ge"},
 			{"Säge", "S\ufffdge"},
-		},
-		Form: {
 			{"12.50", "12.5"},
 			{"12.50", "12,5"},
 			{"1234.5", "1.234,50"},
@@ -54,7 +52,7 @@ func TestCompare(t *testing.T) {
 			{"9:05", "09:05:00 AM"},
 			{"a\r\nb", "a\nb"},
 		},
-		Edit: {
+		false: {
 			{"01067", "1068"},
 			{"1067", ""},
 			{"", "0"},
@@ -81,29 +79,29 @@ func TestCompare(t *testing.T) {
 		},
 	} {
 		for _, pair := range pairs {
-			if got := Compare(pair[0], pair[1], lacks); got != want {
-				t.Errorf("Compare(%q, %q) = %d, want %d", pair[0], pair[1], got, want)
+			if got := Explains(pair[0], pair[1], lacks); got != want {
+				t.Errorf("Explains(%q, %q) = %v, want %v", pair[0], pair[1], got, want)
 			}
-			if want != Edit && !IsIrregular(pair[0]) && Fingerprint(pair[0]) != Fingerprint(pair[1]) {
+			if want && !IsIrregular(pair[0]) && Fingerprint(pair[0]) != Fingerprint(pair[1]) {
 				t.Errorf("%q and %q have different fingerprints", pair[0], pair[1])
 			}
 		}
 	}
 }
 
-func TestMend(t *testing.T) {
+func TestLosesCharacters(t *testing.T) {
 	for _, c := range []struct {
-		before, after, want string
-		ok                  bool
+		before, after string
+		want          bool
 	}{
-		{"Łódź, 螺栓 垫圈", "?ód? Nord, ?? ??", "Łódź Nord, 螺栓 垫圈", true},
-		{"Säge", "SÃ¤ge 2", "Säge 2", true},
-		{"Säge", "Saw?", "Saw?", true},
-		{"Łódź", "Berlin", "Berlin", true},
-		{"螺栓", "??8", "??8", false},
+		{"Łódź, 螺栓 垫圈", "?ód? Nord, ?? ??", true},
+		{"Säge", "SÃ¤ge 2", true},
+		{"Säge", "Saw?", false},
+		{"Łódź", "Berlin", false},
+		{"螺栓", "??8", true},
 	} {
-		if got, ok := Mend(c.before, c.after, lacks); got != c.want || ok != c.ok {
-			t.Errorf("Mend(%q, %q) = %q, %v", c.before, c.after, got, ok)
+		if got := LosesCharacters(c.before, c.after, lacks); got != c.want {
+			t.Errorf("LosesCharacters(%q, %q) = %v", c.before, c.after, got)
 		}
 	}
 }
