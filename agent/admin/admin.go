@@ -11,6 +11,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -31,6 +32,17 @@ const (
 	// maxLargeRequestBytes limits the requests that carry a binding or a list of pairs.
 	maxLargeRequestBytes = 64 << 20
 )
+
+// MaxPairColumns limits the cells of a line in a list of pairs.
+const MaxPairColumns = 256
+
+// PairColumn names a column of a list of pairs by its number, from 1, and its header, which may be empty.
+func PairColumn(number uint32, header string) string {
+	if header == "" {
+		return fmt.Sprint("column ", number)
+	}
+	return fmt.Sprintf("column %d (%.40s)", number, header)
+}
 
 // CodeDiskFull is the error code of an agent that is paused because its disk is full.
 const CodeDiskFull = "agent.disk_full"

@@ -57,6 +57,7 @@ func (h *Header) HasSameMatch(other *Header) bool {
 
 // LoadHeader is like [LoadFrom], but ignores from.Pacts and does not check the rules.
 func LoadHeader(name string, src []byte, from Sources) (*Header, []Finding) {
+	src = yamlfile.UTF8(src)
 	h, findings := readHeader(name, src, from.Connectors)
 	if len(findings) > 0 {
 		return nil, findings

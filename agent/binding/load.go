@@ -50,6 +50,7 @@ func Load(name string, src []byte, pacts ...*pact.Pact) (*Binding, []Finding) {
 // LoadFrom is like Load, but can read the files that the binding names, and also returns warnings.
 // The binding is nil if any finding is an error.
 func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
+	src = yamlfile.UTF8(src)
 	h, findings := readHeader(name, src, from.Connectors)
 	if h == nil {
 		return nil, findings

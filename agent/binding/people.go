@@ -105,7 +105,7 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 	if doc == nil {
 		return src, findings
 	}
-	return bundle(doc, src, read)
+	return bundle(doc, yamlfile.UTF8(src), read)
 }
 
 func bundle(doc *yamlfile.Document, src []byte, read func(path string) ([]byte, error)) ([]byte, []Finding) {

@@ -33,7 +33,7 @@ func LoadAll(name string, src []byte, pacts ...*pact.Pact) (all []*Binding, find
 func Select(name string, src []byte, system string) ([]byte, error) {
 	documents := yamlfile.Split(src)
 	if system == "" && len(documents) == 1 {
-		return src, nil
+		return documents[0], nil
 	}
 	var names []string
 	for _, document := range documents {

@@ -65,7 +65,7 @@ func LoadSystems(c *spec.Config, db store.Store) (*Systems, error) {
 		set.KeptLogs[c.Connection] = &atomic.Pointer[adminv1.KeptLog]{}
 		s.System = service.System{
 			Name: c.Name, Connection: c.Connection, Pact: set.config.Pact(c.BindingHeader().Pact()).ViewFor(s.Binding.Record()),
-			Object: c.Object, Capabilities: c.Capabilities, Binding: s.Binding, AwaitStart: c.AwaitStart,
+			Connector: c.Connector.Name, Object: c.Object, Capabilities: c.Capabilities, Binding: s.Binding, AwaitStart: c.AwaitStart,
 			Gate: set.Gates[c.Connection], Poll: c.Poll, IdlePoll: c.IdlePoll,
 		}
 		if s.ObjectType = c.BindingHeader().Object(); s.ObjectType == "" && len(c.Connector.Objects) > 0 {

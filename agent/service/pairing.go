@@ -52,6 +52,7 @@ type planner struct {
 	others []*System
 
 	local, other pairIndex
+	list         *pairList // nil unless the request has cells
 	rows         []*pairingRow
 }
 
@@ -68,8 +69,8 @@ func (p *planner) plan(ctx context.Context) (*adminv1.LinkPairsResponse, error) 
 	}
 	if p.Field != "" {
 		p.matchField()
-	} else {
-		p.matchPairs()
+	} else if err := p.matchPairs(); err != nil {
+		return nil, err
 	}
 	if err := p.checkRows(ctx); err != nil {
 		return nil, err
@@ -224,6 +225,10 @@ func (p *planner) describe() *adminv1.LinkPairsResponse {
 	resp.Local.System, resp.Local.Noun, resp.Partner.Noun = p.system.Name, p.system.Noun(), NounOf(p.system.Pact)
 	if len(p.others) > 0 {
 		resp.Partner.System, resp.Partner.Noun = p.others[0].Name, p.others[0].Noun()
+	}
+	if p.list != nil {
+		resp.Local.Column, resp.Local.ColumnHeader = p.list.column(p.list.used[0])
+		resp.Partner.Column, resp.Partner.ColumnHeader = p.list.column(p.list.used[1])
 	}
 	if p.isSample() {
 		resp.Fields = p.local.listFields(p.system, &p.other)

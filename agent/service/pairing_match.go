@@ -2,6 +2,7 @@ package service
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -85,53 +86,45 @@ func (x *pairIndex) listFields(system *System, other *pairIndex) (fields []*admi
 }
 
 // matchPairs makes a row for every requested pair.
-func (p *planner) matchPairs() {
-	columns := p.findColumns()
-	for i, pair := range p.Pairs {
-		if len(pair.Cells) > 0 {
-			if len(pair.Cells) <= max(columns[0], columns[1]) {
-				continue
-			}
-			pair = &adminv1.LinkPair{Line: pair.Line, Local: pair.Cells[columns[0]], Partner: pair.Cells[columns[1]], Follows: pair.Follows}
-			isHeader := i == 0 && !strings.ContainsAny(pair.Local, "0123456789") && p.local.find(pair.Local) == nil
-			if isHeader || pair.Local == "" || pair.Partner == "" {
-				continue
-			}
+func (p *planner) matchPairs() (err error) {
+	isLine := func(pair *adminv1.LinkPair) bool { return len(pair.Cells) > 0 }
+	pairs := lists.Without(p.Pairs, isLine)
+	if lines := lists.Filter(p.Pairs, isLine); len(lines) > 0 {
+		if p.list, err = readPairList(lines, [2]*pairIndex{&p.local, &p.other}, p.namesOfSides()); err != nil {
+			return err
 		}
+		pairs = append(pairs, p.list.pairs()...)
+	}
+	for _, pair := range pairs {
 		p.addRow(pair, p.local.find(pair.Local))
 	}
+	return nil
 }
 
-// titleWeight is what a pair with equal titles counts for findColumns. If both systems have plain numbers, only the titles
-// show which column is whose.
-const titleWeight = 10
-
-// findColumns returns the columns of the local records and of the others: those that name the most pairs, or else the first two.
-// A record counts once, because a column such as the number of votes has the same few numbers in every line.
-func (p *planner) findColumns() [2]int {
-	type use struct {
-		columns [2]int
-		record  *pairable
-	}
-	best, scores, counted := [2]int{0, 1}, map[[2]int]int{}, map[use]bool{}
-	for _, pair := range p.Pairs {
-		for i, name := range pair.Cells {
-			for _, local := range p.local.find(name) {
-				for j, otherName := range pair.Cells {
-					others, columns := p.other.find(otherName), [2]int{i, j}
-					if i == j || others == nil || counted[use{columns, local}] || counted[use{columns, others[0]}] {
-						continue
-					}
-					counted[use{columns, local}], counted[use{columns, others[0]}] = true, true
-					if scores[columns]++; local.hasTitleOf(others[0]) {
-						scores[columns] += titleWeight
-					}
-					if scores[columns] > scores[best] {
-						best = columns
-					}
-				}
-			}
+// namesOfSides returns what a header may call the local side and the other side.
+func (p *planner) namesOfSides() (names [2]sideNames) {
+	addSystem := func(n *sideNames, s *System) {
+		n[byID], n[byProduct] = append(n[byID], s.Name), append(n[byProduct], s.Connection, s.Connector)
+		n[byScope] = slices.AppendSeq(n[byScope], maps.Values(s.Binding.Scope()))
+		if len(p.others) > 0 { // what a partner calls its records is unknown, and may be the same
+			n[byNoun] = append(n[byNoun], s.Noun())
 		}
 	}
-	return best
+	local, other := &names[0], &names[1]
+	addSystem(local, p.system)
+	for _, s := range p.others {
+		addSystem(other, s)
+	}
+	for _, r := range p.other.all {
+		if r.site == p.env.Site {
+			other[byID] = lists.Add(other[byID], r.system)
+			continue
+		}
+		other[byID], other[byProduct] = lists.Add(other[byID], string(r.site)), lists.Add(other[byProduct], r.system)
+		local[byID] = lists.Add(local[byID], string(p.env.Site))
+		if r.system == p.system.Name { // a name that both sides use names neither
+			other[byID] = lists.Add(other[byID], r.system)
+		}
+	}
+	return names
 }

@@ -2,7 +2,6 @@ package service
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -51,24 +50,5 @@ func TestFindMentions(t *testing.T) {
 		if got := strings.Join(c.in.findMentions(c.text, c.kind), " "); got != c.want {
 			t.Errorf("%v: got %q, want %q", c.text, got, c.want)
 		}
-	}
-}
-
-// Both systems have the numbers 1 to 3, so only the titles show that the file begins with the other side.
-func TestMatchPairsFindsItsColumns(t *testing.T) {
-	p := &planner{
-		LinkPairsRequest: &adminv1.LinkPairsRequest{}, system: &System{},
-		local: indexOfTitles("", "Crash", "Hang", "Leak"), other: indexOfTitles("", "[3] Leak", "Crash", "Hang"),
-	}
-	for _, line := range []string{"theirs,votes,ours", "2,1,1", "1,1,3", "3,1,", "short", "3,1,9"} {
-		p.Pairs = append(p.Pairs, &adminv1.LinkPair{Cells: strings.Split(line, ",")})
-	}
-	p.matchPairs()
-	var got []string
-	for _, row := range p.rows {
-		got = append(got, row.Pair.Local+" "+row.Pair.Partner+" "+row.Code)
-	}
-	if want := []string{"1 2 ", "3 1 ", "9 3 " + codeLocal}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

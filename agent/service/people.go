@@ -70,8 +70,17 @@ func (s *PeopleService) FindPerson(ctx context.Context, req *adminv1.FindPersonR
 			found.addGap(adminv1.SearchGap_KIND_INACTIVE_PACT, string(name), "")
 		}
 	}
+	traces, err := s.eraseAddress(email, crdt.Pact(req.Pact), true)
+	if err != nil {
+		return nil, err
+	}
 	s.Audit(ctx, "records searched for a person", "", "records", len(found.matches))
-	return Read(s.Env, found.response)
+	resp, err := Read(s.Env, found.response)
+	if err != nil {
+		return nil, err
+	}
+	resp.Traces = traces
+	return resp, nil
 }
 
 func (s *personSearch) response(tx store.Tx) (*adminv1.FindPersonResponse, error) {

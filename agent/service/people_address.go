@@ -79,6 +79,29 @@ func (a address) isIn(text string) bool {
 	}
 }
 
+// erased takes the place of an address.
+const erased = "[erased]"
+
+// addressWord matches a word that may be an address in any spelling.
+var addressWord = regexp.MustCompile(`[^\s,<>()\[\]"“”:=]+`)
+
+// redact returns text without the address, and never makes it longer. It replaces the words that have the address, or else the whole text.
+func (a address) redact(text string) string {
+	if !strings.ContainsAny(text, "@＠%&") || !a.isIn(text) { // the first test is much cheaper
+		return text
+	}
+	hide := func(part string) string {
+		switch {
+		case !a.isIn(part):
+			return part
+		case len(part) < len(erased):
+			return "*"
+		}
+		return erased
+	}
+	return hide(addressWord.ReplaceAllStringFunc(text, hide))
+}
+
 // continuesAddress is false for scripts such as Chinese, which put no space around an address.
 func continuesAddress(r rune) bool {
 	return unicode.In(r, unicode.Digit, unicode.Latin, unicode.Greek, unicode.Cyrillic)

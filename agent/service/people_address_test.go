@@ -30,6 +30,22 @@ func TestOnlyWholeAddressesMatch(t *testing.T) {
 	}
 }
 
+func TestRedact(t *testing.T) {
+	for _, c := range []struct{ address, text, want string }{
+		{"ann@example.org", "user Ann@Example.org, since 2027", "user [erased], since 2027"},
+		{"ann@example.org", "Ann <ann@example.org>,joann@example.org", "Ann <[erased]>,joann@example.org"},
+		{"ann@example.org", "GET /users?q=ann%40example.org: 200", "GET /users?q=[erased]: 200"},
+		{"ann@example.org", "ann@example.org.uk", "ann@example.org.uk"},
+		{`"a b"@example.org`, "from a b@example.org", "[erased]"},
+		{"a@b.de", "a@b.de", "*"},
+	} {
+		a, err := parseAddress(c.address)
+		if got := a.redact(c.text); err != nil || got != c.want {
+			t.Errorf("%q: got %q, want %q; error %v", c.text, got, c.want, err)
+		}
+	}
+}
+
 func TestOtherSpellingsOfAnAddressMatch(t *testing.T) {
 	for _, c := range []struct {
 		search, text string

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -27,6 +28,8 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 	switch {
 	case len(req.Pairs) > 0 && req.Field != "":
 		return nil, adminrpc.Invalidf("give either pairs or a field")
+	case slices.ContainsFunc(req.Pairs, func(pair *adminv1.LinkPair) bool { return len(pair.Cells) > admin.MaxPairColumns }):
+		return nil, adminrpc.Invalidf("the list has more than %d columns", admin.MaxPairColumns).WithHint("keep only the two with the records' numbers")
 	case req.Since.AsTime().After(s.Now()):
 		return nil, adminrpc.Invalidf("--since is in the future")
 	case err != nil:

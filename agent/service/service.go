@@ -63,6 +63,8 @@ type System struct {
 	Name, Connection string
 	Pact             *pact.Pact // the view for its record type
 	Object           connectors.Object
+	// Connector is the name of the system's connector, such as "jira". It may be empty.
+	Connector string
 	// ObjectType is the connector's name for the system's records, such as "issue". It may be empty.
 	ObjectType string
 	// Source reads the system, or its mirror if the system is write-only.

@@ -430,7 +430,7 @@ func (s *Service) writeSecret(name, secret string, atRest *credentials.FileKey) 
 // removeUnusedSecret deletes a secret file of this service, unless the agent's file names it.
 func (s *Service) removeUnusedSecret(name string) {
 	text, err := os.ReadFile(s.config.File)
-	if err != nil || !ownSecretFile.MatchString(name) || strings.Contains(string(text), name) {
+	if err != nil || !ownSecretFile.MatchString(name) || strings.Contains(string(yamlfile.UTF8(text)), name) {
 		return
 	}
 	if err := os.Remove(s.path(name)); err != nil && !errors.Is(err, os.ErrNotExist) {

@@ -20,6 +20,7 @@ type keyChange struct {
 
 // setKeys applies changes to a YAML file in order, and keeps all other bytes.
 func setKeys(src []byte, changes ...keyChange) (_ []byte, err error) {
+	src = yamlfile.UTF8(src)
 	text := strings.ReplaceAll(string(src), "\r\n", "\n")
 	crlf := len(text) < len(src)
 	for _, c := range mergeSystems(text, changes) {

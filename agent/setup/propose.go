@@ -26,6 +26,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // proposal is the state of one Propose or Apply. Both run the same steps, which change only this state. The exception is
@@ -209,7 +210,8 @@ func (c *proposal) text(path string) ([]byte, error) {
 	if text, changed := c.texts[path]; changed {
 		return text, nil
 	}
-	return c.storedText(path)
+	text, err := c.storedText(path)
+	return yamlfile.UTF8(text), err
 }
 
 // storedText returns nil if there is no such file.
@@ -296,7 +298,7 @@ func (c *proposal) loadFiles(context.Context) error {
 		}
 		if name := strings.TrimPrefix(path, c.path("")+string(filepath.Separator)); !bytes.Equal(old, c.texts[path]) {
 			c.change.Files = append(c.change.Files, bindingfile.Replacement{Path: name, Old: old, New: c.texts[path]})
-			c.resp.Files = append(c.resp.Files, &adminv1.Proposal_Text{Name: name, Before: string(old), After: string(c.texts[path])})
+			c.resp.Files = append(c.resp.Files, &adminv1.Proposal_Text{Name: name, Before: string(yamlfile.UTF8(old)), After: string(c.texts[path])})
 		}
 		c.files.Bindings = slices.DeleteFunc(c.files.Bindings, func(h *binding.Header) bool { return h.File() == path })
 		read := func(name string) ([]byte, error) { return c.text(filepath.Join(filepath.Dir(path), name)) }

@@ -2,7 +2,8 @@
 // and when.
 //
 // The log is the file [FileName] in the agent's data directory, with one JSON object per line. It is
-// separate from the store, so it survives a rebuild of the store. It is never truncated.
+// separate from the store, so it survives a rebuild of the store. It is never truncated, and only
+// [Log.Redact] changes a line.
 //
 // It imports nothing else of agent.
 package audit

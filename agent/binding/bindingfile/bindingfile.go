@@ -50,7 +50,7 @@ func Open(path, system string) (*File, error) {
 // Parse is like Open, but takes the file's content instead of reading it. The content must be trusted, because Read allows every
 // people file that it names.
 func Parse(path string, content []byte, system string) (*File, error) {
-	f := &File{Path: path, stored: content, content: content, system: system, People: map[string]string{}}
+	f := &File{Path: path, stored: content, content: yamlfile.UTF8(content), system: system, People: map[string]string{}}
 	if documents := yamlfile.Split(content); len(documents) > 1 {
 		document, err := binding.Select(path, content, system)
 		if err != nil {
@@ -101,7 +101,7 @@ func (f *File) SetSource(source string) error {
 	} else if bytes.HasSuffix(before, []byte("---")) && source[0] == '#' {
 		source = " " + source
 	}
-	if bytes.Contains(f.stored, []byte("\r\n")) {
+	if bytes.Contains(f.content, []byte("\r\n")) {
 		source = strings.ReplaceAll(source, "\n", "\r\n")
 	}
 	content := slices.Concat(before, []byte(source), f.content[end:])
@@ -147,6 +147,7 @@ func (f *File) EditPeople(name string, edit func(source string) (string, error))
 	if err != nil {
 		return unreadable(f.Path, err)
 	}
+	stored = yamlfile.UTF8(stored)
 	source, err := edit(strings.ReplaceAll(string(stored), "\r\n", "\n"))
 	if err != nil {
 		return err

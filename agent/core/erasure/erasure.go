@@ -13,6 +13,8 @@
 // A copy is open until it is deleted or an operator keeps it. It is not shared again unless it is released. An agent's report is a
 // register that tells the other sites whether the agent has purged the record, and whether it has open copies.
 //
+// [EraseAddress] removes a person's address from the rows of the records that stay.
+//
 // The package owns the table Erasures.
 //
 // Within agent, it may import store/..., effect, event, intents, links, model, plan, record, txn

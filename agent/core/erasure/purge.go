@@ -33,7 +33,11 @@ const purgeBatch = 64
 // IsPurgeDue reports whether Purge has work.
 func IsPurgeDue(tx store.Tx) (bool, error) {
 	due, err := listDue(tx, 1)
-	return len(due) > 0, err
+	if err != nil {
+		return false, err
+	}
+	hasAddress, err := addressPurge.Exists(tx)
+	return len(due) > 0 || hasAddress, err
 }
 
 // Purge deletes the remaining rows of all erased records that are ready for the purge. It then calls rewrite, which must remove
@@ -68,8 +72,19 @@ func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(eras
 		}
 		return nil
 	})
-	if err != nil || len(due) == 0 {
+	if err != nil {
 		return err
+	}
+	hasAddress, err := store.Read(db, addressPurge.Exists)
+	if err != nil {
+		return err
+	}
+	if hasAddress {
+		if err := pruneLogs(db); err != nil {
+			return err
+		}
+	} else if len(due) == 0 {
+		return nil
 	}
 	for _, name := range lists.SortedKeys(scopes) {
 		if err := scopes[name].deleteRows(db, name); err != nil {
@@ -80,6 +95,9 @@ func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(eras
 		return err
 	}
 	if err := rewrite(lists.Map(due, func(e *erasure) crdt.Key { return e.key })); err != nil {
+		return err
+	}
+	if err := db.Update(addressPurge.Delete); err != nil {
 		return err
 	}
 	return updateEach(db, due, func(tx store.Tx, e *erasure) error {

@@ -1,15 +1,11 @@
 package display
 
 import (
-	"bytes"
-	"encoding/csv"
-	"errors"
 	"fmt"
-	"io"
-	"strings"
 
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/connectors/csv/sheet"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // followerKind marks a follower in the optional third column.
@@ -28,29 +24,24 @@ func PairRows(pairs []*adminv1.LinkPair) [][]string {
 	return rows
 }
 
-// ParsePairs reads the lines of a CSV file (RFC 4180), among whose cells the agent finds the pairs. It also accepts what
-// spreadsheets write: a byte order mark, and semicolons or tabs between the columns.
-func ParsePairs(name string, text []byte) ([]*adminv1.LinkPair, error) {
-	text = bytes.ToValidUTF8(bytes.TrimPrefix(text, []byte("\ufeff")), []byte("\uFFFD"))
-	reader := csv.NewReader(bytes.NewReader(text))
-	reader.FieldsPerRecord = -1
-	i := bytes.IndexAny(text, ",;\t")
-	if i < 0 {
+// ParsePairs reads the lines of a CSV file, among whose cells the agent finds the pairs.
+func ParsePairs(name string, content []byte) (pairs []*adminv1.LinkPair, err error) {
+	lines, err := sheet.ReadLines(content)
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", name, err)
+	}
+	width := 0
+	for _, l := range lines {
+		width = max(width, len(l.Cells))
+		pairs = append(pairs, &adminv1.LinkPair{Line: uint32(l.Number), Cells: l.Cells, Follows: len(l.Cells) == 3 && l.Cells[2] == followerKind})
+	}
+	switch {
+	case width < 2:
 		return nil, fmt.Errorf("%s needs two columns, with the numbers of the two records of each pair", name)
+	case width > admin.MaxPairColumns:
+		return nil, fmt.Errorf("%s has %d columns, and the limit is %d; keep only the two with the records' numbers", name, width, admin.MaxPairColumns)
 	}
-	reader.Comma = rune(text[i])
-	var pairs []*adminv1.LinkPair
-	for {
-		row, err := reader.Read()
-		if errors.Is(err, io.EOF) {
-			return pairs, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		line, _ := reader.FieldPos(0)
-		pairs = append(pairs, &adminv1.LinkPair{Line: uint32(line), Cells: lists.Map(row, strings.TrimSpace), Follows: len(row) == 3 && row[2] == followerKind})
-	}
+	return pairs, nil
 }
 
 // PairsSummary counts the pairs of a preview or a result, in one line.

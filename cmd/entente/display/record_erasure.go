@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -23,6 +25,38 @@ func CheckErasureReason(reason string) error {
 		return errors.New("the reason stays in the audit log, so it must not contain an e-mail address; use a case number")
 	}
 	return nil
+}
+
+// AddressTrace says what an erasure does with an address in one kind of place.
+func AddressTrace(t *adminv1.AddressTrace) string {
+	count := func(noun string) string { return admin.Count(int(t.Count), noun) }
+	const removed = "the address is removed from "
+	switch t.Kind {
+	case adminv1.AddressTrace_KIND_HISTORY:
+		return removed + count("event") + " in the history of records, and from their conflicts"
+	case adminv1.AddressTrace_KIND_UNDO:
+		return removed + count("item") + " in the list of undos"
+	case adminv1.AddressTrace_KIND_NOTE:
+		return removed + count("note") + " on decisions, pauses, loads and other actions"
+	case adminv1.AddressTrace_KIND_EDITOR:
+		return "the person is no longer named as the editor of " + count("overwritten value")
+	case adminv1.AddressTrace_KIND_OLD_VALUE:
+		return "Entente deletes " + count("earlier value") + " with the address, which you then cannot restore"
+	case adminv1.AddressTrace_KIND_OLD_RULES:
+		return "Entente deletes " + count("earlier version") + " of rules with the address, which you then cannot restore"
+	case adminv1.AddressTrace_KIND_AUDIT:
+		return removed + "the details of " + count("event") + " in the audit log"
+	case adminv1.AddressTrace_KIND_AUDIT_ACTOR:
+		return "the address stays in " + count("event") + " of the audit log, which records what the person did in Entente"
+	case adminv1.AddressTrace_KIND_RULES:
+		return "the address stays in " + count("place") + " in your rules, people tables or running loads; remove it there, and then erase it again"
+	}
+	return "the address is in " + count("other place")
+}
+
+// HasErasableTrace reports whether an erasure would remove an address from any of its places.
+func HasErasableTrace(traces []*adminv1.AddressTrace) bool {
+	return slices.ContainsFunc(traces, func(t *adminv1.AddressTrace) bool { return !t.Kept })
 }
 
 // PersonMatches returns why a record concerns a person: "mentioned in title, address in requester (desk)".

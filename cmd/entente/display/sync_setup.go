@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // The names of the templates, which are the ways in which two systems of one site work together.
@@ -154,7 +155,7 @@ func Export(ctx context.Context, api *admin.API, sync string) ([]byte, error) {
 // ParseExport reads a result of [Export]. The error quotes nothing, because another file may have secrets.
 func ParseExport(content []byte) (*adminv1.SyncExport, error) {
 	exported := &adminv1.SyncExport{}
-	if protojson.Unmarshal(content, exported) != nil || len(exported.Sides) == 0 {
+	if protojson.Unmarshal(yamlfile.UTF8(content), exported) != nil || len(exported.Sides) == 0 {
 		return nil, errors.New("this is not an exported sync")
 	}
 	return exported, nil

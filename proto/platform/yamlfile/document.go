@@ -2,6 +2,7 @@ package yamlfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -44,7 +45,7 @@ type Document struct {
 // findings.
 func Parse(file string, src []byte) (*Document, []Finding) {
 	d := &Document{File: file, positions: map[string]Position{"": {1, 1}}, keys: map[string]Position{}, origins: map[string]string{}}
-	if len(src) > MaxBytes {
+	if src = UTF8(src); len(src) > MaxBytes {
 		d.Fail("yaml.syntax", "", "", "the file has %d bytes, limit %d", len(src), MaxBytes)
 		return nil, d.findings
 	}
@@ -259,7 +260,7 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 // syntaxFinding converts a parser error, which has a line number at best, to a finding.
 func (d *Document) syntaxFinding(err error, src []byte) Finding {
 	const code = "yaml.syntax"
-	if f := diagnoseSyntax(src); f != nil {
+	if f := cmp.Or(diagnoseEncoding(src), diagnoseSyntax(src)); f != nil {
 		f.Code, f.File = code, d.File
 		return *f
 	}

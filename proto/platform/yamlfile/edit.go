@@ -65,7 +65,7 @@ func Remove(src string, path ...string) (string, error) {
 	case len(entries) == 2 && len(path) > 1:
 		return Set(src, "{}", path[:len(path)-1]...)
 	case !isFlow(e.parent):
-		return e.splice(e.lines[key.Line-1], min(e.lineEnd(end)+1, len(src)), "")
+		return e.splice(e.lines[key.Line-1], min(e.lineEnd(end)+1, len(e.src)), "")
 	case e.index+2 < len(entries):
 		return e.splice(start, e.start(entries[e.index+2]), "")
 	case e.index == 0:
@@ -105,7 +105,7 @@ func Extract(src string, path ...string) string {
 		return ""
 	}
 	key := e.parent.Content[e.index]
-	text := src[e.start(key):e.end(e.node, key.Column-1)]
+	text := e.src[e.start(key):e.end(e.node, key.Column-1)]
 	return strings.ReplaceAll(text, "\n"+strings.Repeat(" ", key.Column-1), "\n")
 }
 
@@ -120,6 +120,7 @@ type location struct {
 }
 
 func locate(src string, path []string) (*location, error) {
+	src = string(UTF8([]byte(src)))
 	doc, findings := Parse("", []byte(src))
 	if doc == nil {
 		return nil, fmt.Errorf("%w: %w", ErrLayout, Err(findings))

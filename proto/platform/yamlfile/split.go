@@ -7,14 +7,14 @@ import (
 
 var (
 	separator = regexp.MustCompile(`^---[ \t]*(#.*)?\r?\n?$`)
-	noContent = regexp.MustCompile(`^(\x{feff})?\s*(#.*)?\r?\n?$`)
+	noContent = regexp.MustCompile(`^(\x{feff})?(\s*#.*|%YAML .*|\s*)\r?\n?$`)
 )
 
 // Split returns the YAML documents of a file, which are separated by lines of "---". Each is
 // preceded by one empty line for each earlier line of the file, so that the positions in findings
-// are those of the file. A file with at most one document is returned unchanged.
+// are those of the file. A file with at most one document is only converted by [UTF8].
 func Split(src []byte) [][]byte {
-	if len(src) > MaxBytes {
+	if src = UTF8(src); len(src) > MaxBytes {
 		return [][]byte{src} // Parse reports it
 	}
 	var docs [][]byte
@@ -49,7 +49,7 @@ func Span(src []byte, i int) (start, end int) {
 	return span[0], span[1]
 }
 
-// Spans returns the [Span] of each document.
+// Spans returns the [Span] of each document. src must be a result of [UTF8].
 func Spans(src []byte) (spans [][2]int) {
 	start, end, hasContent := 0, 0, false
 	for line := range bytes.Lines(src) {

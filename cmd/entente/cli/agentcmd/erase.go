@@ -27,10 +27,12 @@ type eraseFlags struct {
 type erasure struct {
 	records  []*adminv1.ErasurePlan
 	found    []*adminv1.PersonRecord
+	traces   []*adminv1.AddressTrace
 	warnings []string
 	erased   bool
 
 	requests []*adminv1.EraseRecordsRequest // with the hashes of their dry runs
+	address  *adminv1.EraseAddressRequest   // nil unless an address is erased
 	partial  bool                           // the search has failed in part, or a record cannot be erased
 }
 
@@ -39,9 +41,10 @@ func newErase() *cobra.Command {
 	c := NewCommand("erase RECORD... | --email ADDRESS", "Erase records from Entente, also at your partners",
 		`Erase records from the hub and from every member's agent, with their comments, files, conflicts and history. This
 cannot be undone. RECORD is a ticket number, local key or record ID. --email selects the records that contain a
-person's address, and reads all linked records from your systems for that. The command shows what will happen
-to each copy, and asks first. A partner's copy is deleted if the pact and its binding allow that; otherwise its
-operator gets a task. The exit code is 1 if the search fails in part or a found record cannot be erased.`, f.run)
+person's address, and reads all linked records from your systems for that. It also removes the address from the
+history of other records. The command shows what will happen to each copy, and asks first. A partner's copy is
+deleted if the pact and its binding allow that; otherwise its operator gets a task.
+The exit code is 1 if the search fails in part or a found record cannot be erased.`, f.run)
 	c.Args = cobra.ArbitraryArgs
 	c.PreRunE = func(_ *cobra.Command, args []string) error {
 		if (len(args) == 0) == (f.search.Email == "") {
@@ -77,22 +80,30 @@ func (f *eraseFlags) run(c *Session, names []string) error {
 	}
 	count := admin.Count(len(e.records), "record")
 	summary, next, exitCode := "preview only: nothing was changed", "", render.ExitDone
+	question, done := "Permanently erase "+count+" at all sites?", "started the erasure of "+count
+	if len(e.records) == 0 {
+		question, done = "Permanently remove the address?", "removed the address"
+	} else if e.address != nil {
+		question, done = "Permanently erase "+count+" at all sites, and remove the address?", done+", and removed the address"
+	}
 	switch {
-	case len(e.records) == 0:
+	case len(e.records) == 0 && e.address == nil:
 		summary = "found no record to erase"
 	case !f.dryRun:
-		if err := c.Confirm("Permanently erase " + count + " at all sites?"); err != nil {
+		if err := c.Confirm(question); err != nil {
 			return err
 		}
 		if err := e.apply(c); err != nil {
 			return err
 		}
-		summary, next = "started the erasure of "+count, c.CommandLine("record erase list")
+		if summary = done; len(e.records) > 0 {
+			next = c.CommandLine("record erase list")
+		}
 	}
 	if e.partial {
 		summary, exitCode = summary+"; other records may remain, see the warnings", render.ExitFailed
 	}
-	result := render.Object{"records": e.records, "found": e.found, "warnings": e.warnings, "erased": e.erased}
+	result := render.Object{"records": e.records, "found": e.found, "traces": e.traces, "warnings": e.warnings, "erased": e.erased}
 	return report(c.Command, summary, result, exitCode, func(w *render.Text) {
 		fmt.Fprintln(w, summary)
 		render.Next(w, next)
@@ -113,7 +124,10 @@ func (f *eraseFlags) plan(c *Session, names []string) (*erasure, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.found = found.Records
+	e.found, e.traces = found.Records, found.Traces
+	if display.HasErasableTrace(e.traces) {
+		e.address = &adminv1.EraseAddressRequest{Email: f.search.Email, Pact: f.search.Pact, Reason: f.reason, Confirm: true}
+	}
 	for _, gap := range found.Gaps {
 		e.warnings = append(e.warnings, display.SearchGap(gap))
 		e.partial = e.partial || gap.Kind != adminv1.SearchGap_KIND_SEALED && gap.Kind != adminv1.SearchGap_KIND_INACTIVE_PACT
@@ -174,6 +188,11 @@ func (e *erasure) apply(c *Session) error {
 		}
 		done += len(resp.Records)
 	}
+	if e.address != nil {
+		if _, err := c.EraseAddress(c.Ctx, e.address); err != nil {
+			return fmt.Errorf("the address is not removed everywhere; run the command again: %w", err)
+		}
+	}
 	e.erased = true
 	return nil
 }
@@ -203,6 +222,9 @@ func (e *erasure) write(w io.Writer) {
 	}
 	if len(e.records) > 0 {
 		render.Linef(w, "%s", display.ErasureEffect)
+	}
+	for _, trace := range e.traces {
+		render.Linef(w, "%s", display.AddressTrace(trace))
 	}
 	for _, warning := range e.warnings {
 		render.Linef(w, "warning: %s", warning)

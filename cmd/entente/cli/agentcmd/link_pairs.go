@@ -1,6 +1,7 @@
 package agentcmd
 
 import (
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -10,16 +11,18 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const linkPairsHelp = `
 
 With --pairs or --match-field, link many records that another tool has synced, without creating anything. Do that before the sync
-starts. The file is CSV, with the numbers, URLs or IDs of a pair in any two columns of a line. Existing comments and attachments
-are not copied again. --export prints such a file. See
+starts. The file is CSV, with the numbers, URLs or IDs of a pair on each line, and a header that names the two systems. Existing
+comments and attachments are not copied again. --export prints such a file. See
 ` + render.RepositoryURL + `docs/manual/06-existing-records.md for the steps.`
 
 // pairLinker holds the flags of the bulk form of entente record link.
@@ -128,8 +131,27 @@ func (p *pairLinker) writeLinks(c *Session) error {
 	return csv.NewWriter(c.OutOrStdout()).WriteAll(display.PairRows(resp.Pairs))
 }
 
-// writePairs lists the pairs that need attention, and then the totals.
+// examplePairs is the number of valid pairs that are shown with their titles.
+const examplePairs = 5
+
+// writeExamples shows how the pairs were understood: the columns of a file, and the first pairs.
+func writeExamples(w *render.Text, resp *adminv1.LinkPairsResponse) {
+	local, partner := resp.System, cmp.Or(resp.Partner.System, "the partner")
+	if a, b := resp.Local, resp.Partner; a.Column > 0 {
+		render.Linef(w, "using %s for %s, and %s for %s", admin.PairColumn(a.Column, a.ColumnHeader), local, admin.PairColumn(b.Column, b.ColumnHeader), partner)
+	}
+	valid := lists.Filter(resp.Results, func(r *adminv1.LinkPairResult) bool { return r.Code == "" })
+	for _, r := range valid[:min(len(valid), examplePairs)] {
+		render.Linef(w, "  %s %.50q = %s %.50q", r.Local.GetNumber(), r.Local.GetTitle(), r.Partner.GetNumber(), r.Partner.GetTitle())
+	}
+	if more := len(valid) - examplePairs; more > 0 {
+		render.Linef(w, "  and %d more", more)
+	}
+}
+
+// writePairs shows some pairs, then those that need attention, and then the totals.
 func writePairs(w *render.Text, agent *Session, file string, resp *adminv1.LinkPairsResponse) {
+	writeExamples(w, resp)
 	hasHeader := false
 	for _, r := range resp.Results {
 		note := r.Code + ": " + r.Message

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -122,10 +122,8 @@ func isPactFile(path string) bool {
 		return false
 	}
 	source, _ := os.ReadFile(path) // reading it as rules reports the error
-	return pactKind.Match(source)
+	return yamlfile.ReadHeader(source).Kind == pactfile.Kind
 }
-
-var pactKind = regexp.MustCompile(`(?m)^kind: *["']?Pact\b`)
 
 // runPlan starts a plan, shows its progress and prints the outcome. apply is the command that puts the planned binding into
 // effect, without its flag --confirm, or "" if that binding is the active one.

@@ -284,11 +284,11 @@ func connectSQLite(c *Session, list *display.Catalog, path string, mayCreate boo
 	if err != nil {
 		return "", false, render.EnvironmentError(err)
 	}
-	text, err := yamlfile.Set(string(old), "{connector: sqlite, url: "+yamlfile.FormatText(address)+"}", "connections", name)
+	text, err := yamlfile.SetInFile(old, "{connector: sqlite, url: "+yamlfile.FormatText(address)+"}", "connections", name)
 	if err != nil {
 		return "", false, fmt.Errorf("%s: %w", list.File, err)
 	}
-	if err := atomicfile.Rewrite(list.File, []byte(text)); err != nil {
+	if err := atomicfile.Rewrite(list.File, text); err != nil {
 		return "", false, render.EnvironmentError(err)
 	}
 	resp, err := c.ReloadConfig(c.Ctx, &adminv1.ReloadConfigRequest{})

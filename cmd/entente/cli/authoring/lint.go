@@ -17,6 +17,7 @@ type lintResult struct {
 	Errors    int                `json:"errors"`
 	Warnings  int                `json:"warnings"`
 	Findings  []yamlfile.Finding `json:"findings"`
+	Skipped   []Skipped          `json:"skipped,omitempty"`
 }
 
 func newLint() *cobra.Command {
@@ -31,7 +32,7 @@ func newLint() *cobra.Command {
 		if err != nil {
 			return render.UsageError(err)
 		}
-		out := lintResult{Documents: w.Documents, Findings: w.Findings()}
+		out := lintResult{Documents: w.Documents, Findings: w.Findings(), Skipped: w.Skipped}
 		out.Warnings = len(yamlfile.Warnings(out.Findings))
 		out.Errors = len(out.Findings) - out.Warnings
 		return out.report(c, out.Errors == 0 && (!strict || out.Warnings == 0))
@@ -48,6 +49,7 @@ func (l lintResult) report(c *cobra.Command, ok bool) error {
 	}
 	summary := fmt.Sprintf("%s: %s, %s", admin.Count(l.Documents, "document"), admin.Count(l.Errors, "error"), admin.Count(l.Warnings, "warning"))
 	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: l}, render.ExitInvalid, func(w *render.Text) {
+		writeSkipped(w, l.Skipped)
 		render.Findings(w, l.Findings)
 	})
 }
@@ -59,7 +61,7 @@ func openValid(c *cobra.Command, paths []string) (*Workspace, error) {
 		return nil, render.UsageError(err)
 	}
 	if broken := yamlfile.Errors(w.Findings()); len(broken) > 0 {
-		return nil, lintResult{Documents: w.Documents, Errors: len(broken), Findings: broken}.report(c, false)
+		return nil, lintResult{Documents: w.Documents, Errors: len(broken), Findings: broken, Skipped: w.Skipped}.report(c, false)
 	}
 	return w, nil
 }

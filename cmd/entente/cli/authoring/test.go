@@ -55,6 +55,7 @@ func reportTests(c *cobra.Command, allRows bool, r Report) error {
 }
 
 func writeReport(w io.Writer, r Report) {
+	writeSkipped(w, r.Skipped)
 	for _, b := range r.Bindings {
 		failed := 0
 		for _, result := range b.Results {

@@ -21,6 +21,7 @@ import (
 type Workspace struct {
 	// Documents is the number of files and Markdown blocks that were checked.
 	Documents  int
+	Skipped    []Skipped
 	Bindings   []*binding.Binding // the valid bindings, in walk order
 	findings   []yamlfile.Finding
 	pacts      []pactSource
@@ -38,7 +39,7 @@ type pactSource struct {
 // OpenWorkspace loads and lints all documents under paths. It returns an error only if a path cannot be
 // read; problems in documents are findings. noSchema disables the comparison of bindings with saved schemas of their systems.
 func OpenWorkspace(paths []string, noSchema bool) (*Workspace, error) {
-	sources, findings, err := walk(paths)
+	found, err := walk(paths)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +47,8 @@ func OpenWorkspace(paths []string, noSchema bool) (*Workspace, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &Workspace{Documents: len(sources), findings: findings, noSchema: noSchema, specs: specs}
+	sources := found.sources
+	w := &Workspace{Documents: len(sources), Skipped: found.skipped, findings: found.findings, noSchema: noSchema, specs: specs}
 	w.readProfiles(sources)
 	w.readPacts(sources)
 	var tests []source
@@ -110,7 +112,7 @@ func (w *Workspace) readNearbyPact(file string) {
 	if err != nil {
 		return
 	}
-	switch kindOf(src) {
+	switch yamlfile.ReadHeader(src).Kind {
 	case configfile.KindAgent:
 		active, _ := config.ActivePacts(file)
 		for _, p := range active {

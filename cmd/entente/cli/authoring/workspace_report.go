@@ -14,6 +14,7 @@ type Report struct {
 	Failed   int             `json:"failed"`
 	Rows     int             `json:"rows"`
 	Untested int             `json:"untested"`
+	Skipped  []Skipped       `json:"skipped,omitempty"`
 }
 
 // BindingReport holds the test results of one binding.
@@ -26,7 +27,7 @@ type BindingReport struct {
 
 // Test runs the test cases and automatic round trips of every binding.
 func (w *Workspace) Test() Report {
-	out := Report{Bindings: []BindingReport{}}
+	out := Report{Bindings: []BindingReport{}, Skipped: w.Skipped}
 	for _, b := range w.Bindings {
 		one := BindingReport{
 			Binding: b.Name(), File: b.File(),

@@ -1,19 +1,21 @@
 package authoring
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors/profiles"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -33,19 +35,31 @@ type source struct {
 	inMarkdown bool // a block in a Markdown file
 }
 
+// Skipped is a YAML file that was found in a directory, and not checked.
+type Skipped struct {
+	File   string `json:"file"`
+	Reason string `json:"reason"`
+}
+
+func writeSkipped(w io.Writer, all []Skipped) {
+	for _, s := range all {
+		render.Linef(w, "%s: skipped, because %s", s.File, s.Reason)
+	}
+}
+
 // lintedKinds are the kinds of documents that this package reads.
 var lintedKinds = []string{pactfile.Kind, binding.Kind, binding.KindTest, binding.KindPeople, profiles.Kind}
 
 // walk reads the documents in the given files and directories. DIR/... is the same as DIR. In
-// directories, it ignores files without Entente's apiVersion, and skips testdata, hidden and
+// directories, it skips files without Entente's apiVersion, and ignores testdata, hidden and
 // vendored directories.
-func walk(paths []string) ([]source, []yamlfile.Finding, error) {
-	w := walker{seen: map[string]bool{}}
+func walk(paths []string) (*walker, error) {
+	w := &walker{seen: map[string]bool{}}
 	for _, p := range paths {
 		p = cmp.Or(strings.TrimSuffix(p, "..."), ".")
 		info, err := os.Stat(p)
 		if err != nil {
-			return nil, nil, fmt.Errorf("%w: %w", ErrPath, err)
+			return nil, fmt.Errorf("%w: %w", ErrPath, err)
 		}
 		if w.root = filepath.Clean(p); !info.IsDir() {
 			err = w.addFile(w.root, true)
@@ -53,10 +67,10 @@ func walk(paths []string) ([]source, []yamlfile.Finding, error) {
 			err = filepath.WalkDir(w.root, w.visit)
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("%w: %w", ErrPath, err)
+			return nil, fmt.Errorf("%w: %w", ErrPath, err)
 		}
 	}
-	return w.sources, w.findings, nil
+	return w, nil
 }
 
 type walker struct {
@@ -64,6 +78,7 @@ type walker struct {
 	seen     map[string]bool
 	sources  []source
 	findings []yamlfile.Finding
+	skipped  []Skipped
 }
 
 func (w *walker) visit(path string, entry fs.DirEntry, err error) error {
@@ -72,7 +87,8 @@ func (w *walker) visit(path string, entry fs.DirEntry, err error) error {
 		return err
 	case entry.IsDir() && path != w.root && (name == "testdata" || name == "node_modules" || name == "vendor" || strings.HasPrefix(name, ".")):
 		return filepath.SkipDir
-	case entry.Type().IsRegular():
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() { // an agent follows a link to a file too
 		return w.addFile(path, false)
 	}
 	return nil
@@ -93,7 +109,7 @@ func (w *walker) addFile(path string, explicit bool) error {
 	if err != nil {
 		return err
 	}
-	switch {
+	switch src = yamlfile.UTF8(src); {
 	case !isYAML && len(src) > maxMarkdownBytes:
 		return fmt.Errorf("%s has %d bytes, limit %d", path, len(src), maxMarkdownBytes)
 	case !isYAML:
@@ -118,24 +134,37 @@ func (w *walker) isProfile(path string) bool {
 	return err == nil || dir == w.root
 }
 
-var (
-	versionLine = regexp.MustCompile(`(?m)^apiVersion:\s*["']?entente/`)
-	kindLine    = regexp.MustCompile(`(?m)^kind:\s*["']?([A-Za-z]+)`)
-)
-
-// kindOf returns the value of the first key kind, also if src is not valid YAML.
-func kindOf(src []byte) string {
-	if m := kindLine.FindSubmatch(src); m != nil {
-		return string(m[1])
+// whyForeign returns why src is none of Entente's files, or "" if it is one. A file that is too broken to show its apiVersion
+// counts if it has Entente's anywhere, so that its errors are reported.
+func whyForeign(src []byte) (reason string) {
+	for _, document := range yamlfile.Split(src) {
+		switch h := yamlfile.ReadHeader(document); {
+		case strings.HasPrefix(h.APIVersion, "entente/"), h.APIVersion == "" && h.Malformed && bytes.Contains(document, []byte(yamlfile.APIVersion)):
+			return ""
+		case h.APIVersion != "":
+			reason = fmt.Sprintf("its apiVersion is %.40q, and not %s", h.APIVersion, yamlfile.APIVersion)
+		case h.Malformed:
+			reason = "it is not valid YAML, and has no apiVersion"
+		default:
+			reason = "it has no apiVersion"
+		}
 	}
-	return ""
+	return reason
+}
+
+// skip notes a file that is not checked. Most blocks of a Markdown file are excerpts, so those are not noted.
+func (w *walker) skip(s source, reason string) {
+	if !s.inMarkdown {
+		w.skipped = append(w.skipped, Skipped{s.file, reason})
+	}
 }
 
 func (w *walker) addDocument(s source, explicit bool) {
-	if !explicit && !versionLine.Match(s.src) {
-		return // not an Entente document
+	if reason := whyForeign(s.src); !explicit && reason != "" {
+		w.skip(s, reason)
+		return
 	}
-	s.kind = kindOf(s.src)
+	s.kind = yamlfile.ReadHeader(s.src).Kind
 	if documents := yamlfile.Split(s.src); s.kind == binding.Kind && len(documents) > 1 {
 		for _, s.src = range documents {
 			w.addDocument(s, true)
@@ -147,7 +176,12 @@ func (w *walker) addDocument(s source, explicit bool) {
 		return
 	}
 	isServer := s.kind == configfile.KindAgent || s.kind == configfile.KindHub
-	if !explicit && (isServer || s.kind == cmdutil.KindContexts) {
+	switch {
+	case !explicit && isServer:
+		w.skip(s, "a file of kind "+s.kind+" is checked by entente doctor -f FILE")
+		return
+	case !explicit && s.kind == cmdutil.KindContexts:
+		w.skip(s, "a file of kind "+s.kind+" is not linted")
 		return
 	}
 	doc, findings := yamlfile.Parse(s.file, s.src)

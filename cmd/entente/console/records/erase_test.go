@@ -12,9 +12,24 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-type fakeEraser struct{ erased *adminv1.EraseRecordsRequest }
+type fakeEraser struct {
+	erased  *adminv1.EraseRecordsRequest
+	address string // that was erased
+}
 
-func (*fakeEraser) FindPerson(context.Context, *adminv1.FindPersonRequest) (*adminv1.FindPersonResponse, error) {
+var traces = []*adminv1.AddressTrace{{Kind: adminv1.AddressTrace_KIND_HISTORY, Count: 3}, {Kind: adminv1.AddressTrace_KIND_RULES, Count: 1, Kept: true}}
+
+func (f *fakeEraser) EraseAddress(_ context.Context, req *adminv1.EraseAddressRequest) (*adminv1.EraseAddressResponse, error) {
+	if req.Confirm {
+		f.address = req.Email
+	}
+	return &adminv1.EraseAddressResponse{Traces: traces}, nil
+}
+
+func (*fakeEraser) FindPerson(_ context.Context, req *adminv1.FindPersonRequest) (*adminv1.FindPersonResponse, error) {
+	if req.Email == "editor@example.org" {
+		return &adminv1.FindPersonResponse{Traces: traces}, nil
+	}
 	return &adminv1.FindPersonResponse{
 		Gaps: []*adminv1.SearchGap{{Kind: adminv1.SearchGap_KIND_SYSTEM, Subject: "crm"}},
 		Records: []*adminv1.PersonRecord{{
@@ -63,6 +78,29 @@ func TestErasureNeedsAnAdministratorsConfirmation(t *testing.T) {
 	c.Post("/records/erase", "records", record, "hash", "current", "local", "delete", "reason", "case 17").Follow().Want("has started", "In progress", "no report yet")
 	if r := f.erased; !r.DeleteLocal || r.Reason != "case 17" || r.Records[0].Pact != "ops" || r.Records[0].Record != id {
 		t.Errorf("request = %v", r)
+	}
+}
+
+func TestAddressIsErasedOnlyAfterAConfirmation(t *testing.T) {
+	c, f := webtest.New(t), &fakeEraser{}
+	Register(c.Site, &admin.API{ErasureServiceClient: f, PersonServiceClient: f})
+	const address, record = "editor@example.org", "ops/" + id
+	c.Post("/records/person", "email", address).Want("removed from 3 events", "stays in 1 place", "Review the erasure").WantNot("No record was found")
+	c.Post("/records/erase", "address", address).Want("Remove the address?", "removed from 3 events", `value="none"`)
+	c.Post("/records/erase", "address", address, "records", record, "hash", "old").Want("Nothing was changed", "removed from 3 events")
+	c.Post("/records/erase", "address", address, "records", record, "hash", "none")
+	c.Post("/records/erase", "address", address, "hash", "none", "reason", "for "+address).Want("must not contain")
+	c.Viewer().Post("/records/erase", "address", address, "hash", "none")
+	if f.address != "" {
+		t.Fatal("erased without a confirmation")
+	}
+	c.Post("/records/erase", "address", address, "hash", "none").Follow().Want("The address was removed")
+	if f.address != address || f.erased != nil {
+		t.Errorf("erased %q and %v", f.address, f.erased)
+	}
+	c.Post("/records/erase", "address", "ann@example.org", "records", record, "hash", "current")
+	if f.address != "ann@example.org" || f.erased == nil {
+		t.Errorf("erased %q and %v", f.address, f.erased)
 	}
 }
 

@@ -42,6 +42,7 @@ func Register(site *web.Site, api *admin.API) {
 		"recordTitle": display.RecordTitle, "recordURL": display.RecordPath, "recordState": display.RecordState, "recordNumber": display.Number, "place": display.Place,
 		"clip": clip, "valueText": display.ValueText, "label": label, "meaning": meaning, "event": display.Event, "holdText": inboxtext.OfHold,
 		"syncCause": syncCause, "changeText": admin.ChangeText, "reasonText": admin.ReasonText,
+		"addressTrace": display.AddressTrace, "hasErasableTrace": display.HasErasableTrace,
 		"personMatches": display.PersonMatches, "searchGap": display.SearchGap, "copyAction": display.CopyAction, "erasureReport": display.ErasureReport,
 	})}
 	site.Handle("GET /records", p.search)

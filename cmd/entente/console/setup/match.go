@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/connectors/csv/sheet"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -26,6 +28,8 @@ type matchData struct {
 	Fields    []web.Option
 	Suggested *adminv1.PairField
 
+	// File is the text of the uploaded list, which the page passes on to the next request.
+	File string
 	// Pairs is the answer, whose results are divided into Matched and Problems.
 	Pairs             *adminv1.LinkPairsResponse
 	Matched, Problems []*adminv1.LinkPairResult
@@ -34,6 +38,11 @@ type matchData struct {
 // Total returns the number of a side's records that the page accounts for.
 func (*matchData) Total(side *adminv1.PairedSide) uint32 {
 	return side.Paired + side.Unpaired + side.Excluded
+}
+
+// Column names the column of the list that has a side's records.
+func (*matchData) Column(side *adminv1.PairedSide) string {
+	return admin.PairColumn(side.Column, side.ColumnHeader)
 }
 
 // match links the records that another tool has synced, and then starts the sync unless it runs. The links are stored
@@ -99,9 +108,10 @@ func (p *pages) linkPairs(r *web.Request, form *web.Form, d *matchData) {
 		form.Fail("field", "choose a field")
 	} else if form.Values.Has("file") {
 		var err error
-		if req.Pairs, err = display.ParsePairs("the file", []byte(form.Values.Get("file"))); err != nil {
+		if req.Pairs, err = display.ParsePairs("the file", form.File("file")); err != nil {
 			form.Fail("file", err.Error())
 		}
+		d.File = sheet.Text(form.File("file"))
 	}
 	resp, err := p.api.LinkPairs(r.Ctx, req)
 	switch code := adminrpc.CodeOf(err); {

@@ -72,8 +72,8 @@ func (a *matchAgent) LinkPairs(_ context.Context, req *adminv1.LinkPairsRequest)
 	record := &adminv1.PairedRecord{Number: "OPS-1", Url: "javascript:alert(1)", Title: webtest.Hostile}
 	resp := &adminv1.LinkPairsResponse{
 		System: "jira", Hash: "h1", Fields: []*adminv1.PairField{{System: "jira", Name: "link", Label: webtest.Hostile, Mentions: 2}},
-		Local:   &adminv1.PairedSide{System: "jira", Noun: "issue", Paired: 208},
-		Partner: &adminv1.PairedSide{System: "desk", Noun: "ticket", Paired: 208, Unpaired: 4},
+		Local:   &adminv1.PairedSide{System: "jira", Noun: "issue", Paired: 208, Column: 3, ColumnHeader: webtest.Hostile},
+		Partner: &adminv1.PairedSide{System: "desk", Noun: "ticket", Paired: 208, Unpaired: 4, Column: 2},
 		Results: []*adminv1.LinkPairResult{
 			{Pair: &adminv1.LinkPair{}, Local: record, Partner: record},
 			{Pair: &adminv1.LinkPair{Line: 7, Partner: webtest.Hostile}, Local: record, Code: "link.unknown_partner"},
@@ -101,6 +101,7 @@ func TestMatchLinksBeforeItStarts(t *testing.T) {
 	c.Post(matchPath, "file", "17\n").Want("The file needs two columns")
 	c.Post(matchPath, "file", webtest.Hostile[:5]+",<script>\n").WantNot("javascript:").
 		Want("208 of 212 tickets are already in Jira. 4 are not, and will be copied.", "Line 7: Not found in Zendesk.", "Turn the old tool off")
+	c.Post(matchPath, "file", "\xff\xfe7\x00\t\x008\x00").Want("column 2", "column 3", "7\t8")
 	c.Post(matchPath, "field", "jira:link", "hash", "old", "revision", "r1").Want("nothing was linked")
 	c.Post(matchPath, "unmatched", "true", "revision", "r1")
 	c.Get(matchPath + "&field=jira:link&hash=h1&revision=r1")

@@ -15,6 +15,7 @@ type Form struct {
 	// Values is nil if nothing was submitted.
 	Values url.Values
 
+	raw     url.Values // as submitted
 	problem string
 	errors  map[string]string // by field
 }
@@ -25,7 +26,7 @@ func readForm(r *http.Request) *Form {
 	if r.Method == http.MethodGet {
 		values = r.URL.Query()
 	}
-	form := &Form{Values: url.Values{}}
+	form := &Form{Values: url.Values{}, raw: values}
 	for name, list := range values {
 		for _, value := range list {
 			form.Values.Add(name, strings.ReplaceAll(strings.ToValidUTF8(value, "\uFFFD"), "\r\n", "\n"))
@@ -36,6 +37,9 @@ func readForm(r *http.Request) *Form {
 
 // Get returns a field's value without surrounding white space.
 func (f *Form) Get(name string) string { return strings.TrimSpace(f.Values.Get(name)) }
+
+// File returns the bytes of an uploaded file, which need not be UTF-8.
+func (f *Form) File(name string) []byte { return []byte(f.raw.Get(name)) }
 
 // Has reports whether value was submitted for a field, such as a group of checkboxes.
 func (f *Form) Has(name, value string) bool { return slices.Contains(f.Values[name], value) }

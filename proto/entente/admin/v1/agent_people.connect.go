@@ -35,6 +35,9 @@ const (
 	// PersonServiceFindPersonProcedure is the fully-qualified name of the PersonService's FindPerson
 	// RPC.
 	PersonServiceFindPersonProcedure = "/entente.admin.v1.PersonService/FindPerson"
+	// PersonServiceEraseAddressProcedure is the fully-qualified name of the PersonService's
+	// EraseAddress RPC.
+	PersonServiceEraseAddressProcedure = "/entente.admin.v1.PersonService/EraseAddress"
 )
 
 // PersonServiceClient is a client for the entente.admin.v1.PersonService service.
@@ -43,6 +46,9 @@ type PersonServiceClient interface {
 	// the agent's store, the hub's history and the linked records in the agent's systems, and has no time
 	// limit. The search is audited, without the address. Viewers may not call it.
 	FindPerson(context.Context, *FindPersonRequest) (*FindPersonResponse, error)
+	// EraseAddress removes an e-mail address from what this agent keeps besides records, such as their history. It is a dry run
+	// unless the request confirms it. Repeating a call is harmless. The agent rewrites its files soon afterward.
+	EraseAddress(context.Context, *EraseAddressRequest) (*EraseAddressResponse, error)
 }
 
 // NewPersonServiceClient constructs a client for the entente.admin.v1.PersonService service. By
@@ -62,17 +68,33 @@ func NewPersonServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(personServiceMethods.ByName("FindPerson")),
 			connect.WithClientOptions(opts...),
 		),
+		eraseAddress: connect.NewClient[EraseAddressRequest, EraseAddressResponse](
+			httpClient,
+			baseURL+PersonServiceEraseAddressProcedure,
+			connect.WithSchema(personServiceMethods.ByName("EraseAddress")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // personServiceClient implements PersonServiceClient.
 type personServiceClient struct {
-	findPerson *connect.Client[FindPersonRequest, FindPersonResponse]
+	findPerson   *connect.Client[FindPersonRequest, FindPersonResponse]
+	eraseAddress *connect.Client[EraseAddressRequest, EraseAddressResponse]
 }
 
 // FindPerson calls entente.admin.v1.PersonService.FindPerson.
 func (c *personServiceClient) FindPerson(ctx context.Context, req *FindPersonRequest) (*FindPersonResponse, error) {
 	response, err := c.findPerson.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// EraseAddress calls entente.admin.v1.PersonService.EraseAddress.
+func (c *personServiceClient) EraseAddress(ctx context.Context, req *EraseAddressRequest) (*EraseAddressResponse, error) {
+	response, err := c.eraseAddress.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -85,6 +107,9 @@ type PersonServiceHandler interface {
 	// the agent's store, the hub's history and the linked records in the agent's systems, and has no time
 	// limit. The search is audited, without the address. Viewers may not call it.
 	FindPerson(context.Context, *FindPersonRequest) (*FindPersonResponse, error)
+	// EraseAddress removes an e-mail address from what this agent keeps besides records, such as their history. It is a dry run
+	// unless the request confirms it. Repeating a call is harmless. The agent rewrites its files soon afterward.
+	EraseAddress(context.Context, *EraseAddressRequest) (*EraseAddressResponse, error)
 }
 
 // NewPersonServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -100,10 +125,18 @@ func NewPersonServiceHandler(svc PersonServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(personServiceMethods.ByName("FindPerson")),
 		connect.WithHandlerOptions(opts...),
 	)
+	personServiceEraseAddressHandler := connect.NewUnaryHandlerSimple(
+		PersonServiceEraseAddressProcedure,
+		svc.EraseAddress,
+		connect.WithSchema(personServiceMethods.ByName("EraseAddress")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/entente.admin.v1.PersonService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case PersonServiceFindPersonProcedure:
 			personServiceFindPersonHandler.ServeHTTP(w, r)
+		case PersonServiceEraseAddressProcedure:
+			personServiceEraseAddressHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -115,4 +148,8 @@ type UnimplementedPersonServiceHandler struct{}
 
 func (UnimplementedPersonServiceHandler) FindPerson(context.Context, *FindPersonRequest) (*FindPersonResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.PersonService.FindPerson is not implemented"))
+}
+
+func (UnimplementedPersonServiceHandler) EraseAddress(context.Context, *EraseAddressRequest) (*EraseAddressResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.PersonService.EraseAddress is not implemented"))
 }

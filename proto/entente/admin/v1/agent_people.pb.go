@@ -21,6 +21,85 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type AddressTrace_Kind int32
+
+const (
+	AddressTrace_KIND_UNSPECIFIED AddressTrace_Kind = 0
+	// Lines in the history of records. Conflicts name their editors by these lines.
+	AddressTrace_KIND_HISTORY AddressTrace_Kind = 1
+	// Entries in the list of undos.
+	AddressTrace_KIND_UNDO AddressTrace_Kind = 2
+	// Holds, decisions, pauses, scans and versions of rules that name the person as the operator, or in a reason or message.
+	AddressTrace_KIND_NOTE AddressTrace_Kind = 3
+	// Overwritten values that the person had entered. The values stay.
+	AddressTrace_KIND_EDITOR AddressTrace_Kind = 4
+	// Overwritten values, and the earlier values of a merged field, that contain the address. They are deleted.
+	AddressTrace_KIND_OLD_VALUE AddressTrace_Kind = 5
+	// Earlier versions of rules that contain the address. Their text is deleted.
+	AddressTrace_KIND_OLD_RULES AddressTrace_Kind = 6
+	// Events of the audit log with the address in their reason or details. The events stay.
+	AddressTrace_KIND_AUDIT AddressTrace_Kind = 7
+	// Events of the audit log whose actor is the person.
+	AddressTrace_KIND_AUDIT_ACTOR AddressTrace_Kind = 8
+	// The current rules of systems, with their people tables, and the filters of unfinished scans.
+	AddressTrace_KIND_RULES AddressTrace_Kind = 9
+)
+
+// Enum value maps for AddressTrace_Kind.
+var (
+	AddressTrace_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "KIND_HISTORY",
+		2: "KIND_UNDO",
+		3: "KIND_NOTE",
+		4: "KIND_EDITOR",
+		5: "KIND_OLD_VALUE",
+		6: "KIND_OLD_RULES",
+		7: "KIND_AUDIT",
+		8: "KIND_AUDIT_ACTOR",
+		9: "KIND_RULES",
+	}
+	AddressTrace_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"KIND_HISTORY":     1,
+		"KIND_UNDO":        2,
+		"KIND_NOTE":        3,
+		"KIND_EDITOR":      4,
+		"KIND_OLD_VALUE":   5,
+		"KIND_OLD_RULES":   6,
+		"KIND_AUDIT":       7,
+		"KIND_AUDIT_ACTOR": 8,
+		"KIND_RULES":       9,
+	}
+)
+
+func (x AddressTrace_Kind) Enum() *AddressTrace_Kind {
+	p := new(AddressTrace_Kind)
+	*p = x
+	return p
+}
+
+func (x AddressTrace_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (AddressTrace_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_admin_v1_agent_people_proto_enumTypes[0].Descriptor()
+}
+
+func (AddressTrace_Kind) Type() protoreflect.EnumType {
+	return &file_entente_admin_v1_agent_people_proto_enumTypes[0]
+}
+
+func (x AddressTrace_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use AddressTrace_Kind.Descriptor instead.
+func (AddressTrace_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{4, 0}
+}
+
 type PersonMatch_Kind int32
 
 const (
@@ -65,11 +144,11 @@ func (x PersonMatch_Kind) String() string {
 }
 
 func (PersonMatch_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_people_proto_enumTypes[0].Descriptor()
+	return file_entente_admin_v1_agent_people_proto_enumTypes[1].Descriptor()
 }
 
 func (PersonMatch_Kind) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_people_proto_enumTypes[0]
+	return &file_entente_admin_v1_agent_people_proto_enumTypes[1]
 }
 
 func (x PersonMatch_Kind) Number() protoreflect.EnumNumber {
@@ -78,7 +157,7 @@ func (x PersonMatch_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PersonMatch_Kind.Descriptor instead.
 func (PersonMatch_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{3, 0}
+	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{6, 0}
 }
 
 type SearchGap_Kind int32
@@ -128,11 +207,11 @@ func (x SearchGap_Kind) String() string {
 }
 
 func (SearchGap_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_people_proto_enumTypes[1].Descriptor()
+	return file_entente_admin_v1_agent_people_proto_enumTypes[2].Descriptor()
 }
 
 func (SearchGap_Kind) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_people_proto_enumTypes[1]
+	return &file_entente_admin_v1_agent_people_proto_enumTypes[2]
 }
 
 func (x SearchGap_Kind) Number() protoreflect.EnumNumber {
@@ -141,7 +220,7 @@ func (x SearchGap_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SearchGap_Kind.Descriptor instead.
 func (SearchGap_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{4, 0}
+	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{7, 0}
 }
 
 type FindPersonRequest struct {
@@ -210,8 +289,10 @@ func (x *FindPersonRequest) GetSkipSystems() bool {
 type FindPersonResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sorted by pact, type and ID.
-	Records       []*PersonRecord `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
-	Gaps          []*SearchGap    `protobuf:"bytes,2,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	Records []*PersonRecord `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	Gaps    []*SearchGap    `protobuf:"bytes,2,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	// Where else the agent has the address.
+	Traces        []*AddressTrace `protobuf:"bytes,65,rep,name=traces,proto3" json:"traces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -260,6 +341,190 @@ func (x *FindPersonResponse) GetGaps() []*SearchGap {
 	return nil
 }
 
+func (x *FindPersonResponse) GetTraces() []*AddressTrace {
+	if x != nil {
+		return x.Traces
+	}
+	return nil
+}
+
+type EraseAddressRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in FindPersonRequest.
+	Email string `protobuf:"bytes,1,opt,name=email,proto3" json:"email,omitempty"`
+	// Empty means all pacts, including ended ones, and the audit log.
+	Pact    string `protobuf:"bytes,2,opt,name=pact,proto3" json:"pact,omitempty"`
+	Confirm bool   `protobuf:"varint,3,opt,name=confirm,proto3" json:"confirm,omitempty"`
+	// For the audit log. It must not contain the address.
+	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseAddressRequest) Reset() {
+	*x = EraseAddressRequest{}
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseAddressRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseAddressRequest) ProtoMessage() {}
+
+func (x *EraseAddressRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseAddressRequest.ProtoReflect.Descriptor instead.
+func (*EraseAddressRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *EraseAddressRequest) GetEmail() string {
+	if x != nil {
+		return x.Email
+	}
+	return ""
+}
+
+func (x *EraseAddressRequest) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+func (x *EraseAddressRequest) GetConfirm() bool {
+	if x != nil {
+		return x.Confirm
+	}
+	return false
+}
+
+func (x *EraseAddressRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type EraseAddressResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Traces        []*AddressTrace        `protobuf:"bytes,1,rep,name=traces,proto3" json:"traces,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseAddressResponse) Reset() {
+	*x = EraseAddressResponse{}
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseAddressResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseAddressResponse) ProtoMessage() {}
+
+func (x *EraseAddressResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseAddressResponse.ProtoReflect.Descriptor instead.
+func (*EraseAddressResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *EraseAddressResponse) GetTraces() []*AddressTrace {
+	if x != nil {
+		return x.Traces
+	}
+	return nil
+}
+
+// AddressTrace counts the places of one kind, outside of shared records, that have an address.
+type AddressTrace struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  AddressTrace_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=entente.admin.v1.AddressTrace_Kind" json:"kind,omitempty"`
+	Count uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// True if an erasure leaves the address there.
+	Kept          bool `protobuf:"varint,3,opt,name=kept,proto3" json:"kept,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddressTrace) Reset() {
+	*x = AddressTrace{}
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddressTrace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddressTrace) ProtoMessage() {}
+
+func (x *AddressTrace) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddressTrace.ProtoReflect.Descriptor instead.
+func (*AddressTrace) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *AddressTrace) GetKind() AddressTrace_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return AddressTrace_KIND_UNSPECIFIED
+}
+
+func (x *AddressTrace) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *AddressTrace) GetKept() bool {
+	if x != nil {
+		return x.Kept
+	}
+	return false
+}
+
 // PersonRecord is a record that concerns the person.
 type PersonRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -274,7 +539,7 @@ type PersonRecord struct {
 
 func (x *PersonRecord) Reset() {
 	*x = PersonRecord{}
-	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[2]
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -286,7 +551,7 @@ func (x *PersonRecord) String() string {
 func (*PersonRecord) ProtoMessage() {}
 
 func (x *PersonRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[2]
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -299,7 +564,7 @@ func (x *PersonRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonRecord.ProtoReflect.Descriptor instead.
 func (*PersonRecord) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{2}
+	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PersonRecord) GetPact() string {
@@ -352,7 +617,7 @@ type PersonMatch struct {
 
 func (x *PersonMatch) Reset() {
 	*x = PersonMatch{}
-	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +629,7 @@ func (x *PersonMatch) String() string {
 func (*PersonMatch) ProtoMessage() {}
 
 func (x *PersonMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +642,7 @@ func (x *PersonMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonMatch.ProtoReflect.Descriptor instead.
 func (*PersonMatch) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{3}
+	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PersonMatch) GetKind() PersonMatch_Kind {
@@ -422,7 +687,7 @@ type SearchGap struct {
 
 func (x *SearchGap) Reset() {
 	*x = SearchGap{}
-	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -434,7 +699,7 @@ func (x *SearchGap) String() string {
 func (*SearchGap) ProtoMessage() {}
 
 func (x *SearchGap) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_people_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -447,7 +712,7 @@ func (x *SearchGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchGap.ProtoReflect.Descriptor instead.
 func (*SearchGap) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{4}
+	return file_entente_admin_v1_agent_people_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SearchGap) GetKind() SearchGap_Kind {
@@ -479,10 +744,35 @@ const file_entente_admin_v1_agent_people_proto_rawDesc = "" +
 	"\x11FindPersonRequest\x12\x14\n" +
 	"\x05email\x18\x01 \x01(\tR\x05email\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12!\n" +
-	"\fskip_systems\x18\x03 \x01(\bR\vskipSystems\"\x7f\n" +
+	"\fskip_systems\x18\x03 \x01(\bR\vskipSystems\"\xb7\x01\n" +
 	"\x12FindPersonResponse\x128\n" +
 	"\arecords\x18\x01 \x03(\v2\x1e.entente.admin.v1.PersonRecordR\arecords\x12/\n" +
-	"\x04gaps\x18\x02 \x03(\v2\x1b.entente.admin.v1.SearchGapR\x04gaps\"\xcb\x01\n" +
+	"\x04gaps\x18\x02 \x03(\v2\x1b.entente.admin.v1.SearchGapR\x04gaps\x126\n" +
+	"\x06traces\x18A \x03(\v2\x1e.entente.admin.v1.AddressTraceR\x06traces\"q\n" +
+	"\x13EraseAddressRequest\x12\x14\n" +
+	"\x05email\x18\x01 \x01(\tR\x05email\x12\x12\n" +
+	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x18\n" +
+	"\aconfirm\x18\x03 \x01(\bR\aconfirm\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"N\n" +
+	"\x14EraseAddressResponse\x126\n" +
+	"\x06traces\x18\x01 \x03(\v2\x1e.entente.admin.v1.AddressTraceR\x06traces\"\xaf\x02\n" +
+	"\fAddressTrace\x127\n" +
+	"\x04kind\x18\x01 \x01(\x0e2#.entente.admin.v1.AddressTrace.KindR\x04kind\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\x12\x12\n" +
+	"\x04kept\x18\x03 \x01(\bR\x04kept\"\xbb\x01\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
+	"\fKIND_HISTORY\x10\x01\x12\r\n" +
+	"\tKIND_UNDO\x10\x02\x12\r\n" +
+	"\tKIND_NOTE\x10\x03\x12\x0f\n" +
+	"\vKIND_EDITOR\x10\x04\x12\x12\n" +
+	"\x0eKIND_OLD_VALUE\x10\x05\x12\x12\n" +
+	"\x0eKIND_OLD_RULES\x10\x06\x12\x0e\n" +
+	"\n" +
+	"KIND_AUDIT\x10\a\x12\x14\n" +
+	"\x10KIND_AUDIT_ACTOR\x10\b\x12\x0e\n" +
+	"\n" +
+	"KIND_RULES\x10\t\"\xcb\x01\n" +
 	"\fPersonRecord\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
@@ -511,10 +801,11 @@ const file_entente_admin_v1_agent_people_proto_rawDesc = "" +
 	"\fKIND_HISTORY\x10\x02\x12\r\n" +
 	"\tKIND_FEED\x10\x03\x12\x0f\n" +
 	"\vKIND_SEALED\x10\x04\x12\x16\n" +
-	"\x12KIND_INACTIVE_PACT\x10\x052h\n" +
+	"\x12KIND_INACTIVE_PACT\x10\x052\xc7\x01\n" +
 	"\rPersonService\x12W\n" +
 	"\n" +
-	"FindPerson\x12#.entente.admin.v1.FindPersonRequest\x1a$.entente.admin.v1.FindPersonResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"FindPerson\x12#.entente.admin.v1.FindPersonRequest\x1a$.entente.admin.v1.FindPersonResponse\x12]\n" +
+	"\fEraseAddress\x12%.entente.admin.v1.EraseAddressRequest\x1a&.entente.admin.v1.EraseAddressResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_agent_people_proto_rawDescOnce sync.Once
@@ -528,32 +819,41 @@ func file_entente_admin_v1_agent_people_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_people_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_people_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_entente_admin_v1_agent_people_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_entente_admin_v1_agent_people_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_entente_admin_v1_agent_people_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_entente_admin_v1_agent_people_proto_goTypes = []any{
-	(PersonMatch_Kind)(0),      // 0: entente.admin.v1.PersonMatch.Kind
-	(SearchGap_Kind)(0),        // 1: entente.admin.v1.SearchGap.Kind
-	(*FindPersonRequest)(nil),  // 2: entente.admin.v1.FindPersonRequest
-	(*FindPersonResponse)(nil), // 3: entente.admin.v1.FindPersonResponse
-	(*PersonRecord)(nil),       // 4: entente.admin.v1.PersonRecord
-	(*PersonMatch)(nil),        // 5: entente.admin.v1.PersonMatch
-	(*SearchGap)(nil),          // 6: entente.admin.v1.SearchGap
-	(*LocalRecord)(nil),        // 7: entente.admin.v1.LocalRecord
+	(AddressTrace_Kind)(0),       // 0: entente.admin.v1.AddressTrace.Kind
+	(PersonMatch_Kind)(0),        // 1: entente.admin.v1.PersonMatch.Kind
+	(SearchGap_Kind)(0),          // 2: entente.admin.v1.SearchGap.Kind
+	(*FindPersonRequest)(nil),    // 3: entente.admin.v1.FindPersonRequest
+	(*FindPersonResponse)(nil),   // 4: entente.admin.v1.FindPersonResponse
+	(*EraseAddressRequest)(nil),  // 5: entente.admin.v1.EraseAddressRequest
+	(*EraseAddressResponse)(nil), // 6: entente.admin.v1.EraseAddressResponse
+	(*AddressTrace)(nil),         // 7: entente.admin.v1.AddressTrace
+	(*PersonRecord)(nil),         // 8: entente.admin.v1.PersonRecord
+	(*PersonMatch)(nil),          // 9: entente.admin.v1.PersonMatch
+	(*SearchGap)(nil),            // 10: entente.admin.v1.SearchGap
+	(*LocalRecord)(nil),          // 11: entente.admin.v1.LocalRecord
 }
 var file_entente_admin_v1_agent_people_proto_depIdxs = []int32{
-	4, // 0: entente.admin.v1.FindPersonResponse.records:type_name -> entente.admin.v1.PersonRecord
-	6, // 1: entente.admin.v1.FindPersonResponse.gaps:type_name -> entente.admin.v1.SearchGap
-	7, // 2: entente.admin.v1.PersonRecord.local_records:type_name -> entente.admin.v1.LocalRecord
-	5, // 3: entente.admin.v1.PersonRecord.matches:type_name -> entente.admin.v1.PersonMatch
-	0, // 4: entente.admin.v1.PersonMatch.kind:type_name -> entente.admin.v1.PersonMatch.Kind
-	1, // 5: entente.admin.v1.SearchGap.kind:type_name -> entente.admin.v1.SearchGap.Kind
-	2, // 6: entente.admin.v1.PersonService.FindPerson:input_type -> entente.admin.v1.FindPersonRequest
-	3, // 7: entente.admin.v1.PersonService.FindPerson:output_type -> entente.admin.v1.FindPersonResponse
-	7, // [7:8] is the sub-list for method output_type
-	6, // [6:7] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	8,  // 0: entente.admin.v1.FindPersonResponse.records:type_name -> entente.admin.v1.PersonRecord
+	10, // 1: entente.admin.v1.FindPersonResponse.gaps:type_name -> entente.admin.v1.SearchGap
+	7,  // 2: entente.admin.v1.FindPersonResponse.traces:type_name -> entente.admin.v1.AddressTrace
+	7,  // 3: entente.admin.v1.EraseAddressResponse.traces:type_name -> entente.admin.v1.AddressTrace
+	0,  // 4: entente.admin.v1.AddressTrace.kind:type_name -> entente.admin.v1.AddressTrace.Kind
+	11, // 5: entente.admin.v1.PersonRecord.local_records:type_name -> entente.admin.v1.LocalRecord
+	9,  // 6: entente.admin.v1.PersonRecord.matches:type_name -> entente.admin.v1.PersonMatch
+	1,  // 7: entente.admin.v1.PersonMatch.kind:type_name -> entente.admin.v1.PersonMatch.Kind
+	2,  // 8: entente.admin.v1.SearchGap.kind:type_name -> entente.admin.v1.SearchGap.Kind
+	3,  // 9: entente.admin.v1.PersonService.FindPerson:input_type -> entente.admin.v1.FindPersonRequest
+	5,  // 10: entente.admin.v1.PersonService.EraseAddress:input_type -> entente.admin.v1.EraseAddressRequest
+	4,  // 11: entente.admin.v1.PersonService.FindPerson:output_type -> entente.admin.v1.FindPersonResponse
+	6,  // 12: entente.admin.v1.PersonService.EraseAddress:output_type -> entente.admin.v1.EraseAddressResponse
+	11, // [11:13] is the sub-list for method output_type
+	9,  // [9:11] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_people_proto_init() }
@@ -567,8 +867,8 @@ func file_entente_admin_v1_agent_people_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_people_proto_rawDesc), len(file_entente_admin_v1_agent_people_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   5,
+			NumEnums:      3,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

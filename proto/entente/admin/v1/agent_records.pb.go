@@ -1036,8 +1036,9 @@ type LinkPair struct {
 	Partner string `protobuf:"bytes,3,opt,name=partner,proto3" json:"partner,omitempty"`
 	// True if the local record only follows the other one.
 	Follows bool `protobuf:"varint,4,opt,name=follows,proto3" json:"follows,omitempty"`
-	// The cells of a line, in place of local and partner. The agent picks the two columns that name the most pairs, and
-	// leaves out a header and the lines that have nothing in one of them.
+	// The cells of a line, in place of local and partner. The agent uses the columns that the header names, or else the only two
+	// that fit, and fails with link.columns if several do. It leaves out the header, the lines above it, and the lines that have
+	// nothing in one of the two columns. The limit is 256 cells.
 	Cells         []string `protobuf:"bytes,5,rep,name=cells,proto3" json:"cells,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1276,7 +1277,10 @@ type PairedSide struct {
 	// The unlinked records that no pair names, and that the sync is going to copy to the other side.
 	Unpaired uint32 `protobuf:"varint,4,opt,name=unpaired,proto3" json:"unpaired,omitempty"`
 	// The unlinked records that only pairs with a problem name. With partial, they are kept out of the sync.
-	Excluded      uint32 `protobuf:"varint,5,opt,name=excluded,proto3" json:"excluded,omitempty"`
+	Excluded uint32 `protobuf:"varint,5,opt,name=excluded,proto3" json:"excluded,omitempty"`
+	// For a list of cells: the column that names this side's records, from 1, and its header if the list has one.
+	Column        uint32 `protobuf:"varint,65,opt,name=column,proto3" json:"column,omitempty"`
+	ColumnHeader  string `protobuf:"bytes,66,opt,name=column_header,json=columnHeader,proto3" json:"column_header,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1344,6 +1348,20 @@ func (x *PairedSide) GetExcluded() uint32 {
 		return x.Excluded
 	}
 	return 0
+}
+
+func (x *PairedSide) GetColumn() uint32 {
+	if x != nil {
+		return x.Column
+	}
+	return 0
+}
+
+func (x *PairedSide) GetColumnHeader() string {
+	if x != nil {
+		return x.ColumnHeader
+	}
+	return ""
 }
 
 // PairField is a field that can hold the other side's number.
@@ -1737,14 +1755,16 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\x04code\x18\x04 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x05 \x01(\tR\amessage\x124\n" +
 	"\x05local\x18\x06 \x01(\v2\x1e.entente.admin.v1.PairedRecordR\x05local\x128\n" +
-	"\apartner\x18\a \x01(\v2\x1e.entente.admin.v1.PairedRecordR\apartner\"\x88\x01\n" +
+	"\apartner\x18\a \x01(\v2\x1e.entente.admin.v1.PairedRecordR\apartner\"\xc5\x01\n" +
 	"\n" +
 	"PairedSide\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04noun\x18\x02 \x01(\tR\x04noun\x12\x16\n" +
 	"\x06paired\x18\x03 \x01(\rR\x06paired\x12\x1a\n" +
 	"\bunpaired\x18\x04 \x01(\rR\bunpaired\x12\x1a\n" +
-	"\bexcluded\x18\x05 \x01(\rR\bexcluded\"i\n" +
+	"\bexcluded\x18\x05 \x01(\rR\bexcluded\x12\x16\n" +
+	"\x06column\x18A \x01(\rR\x06column\x12#\n" +
+	"\rcolumn_header\x18B \x01(\tR\fcolumnHeader\"i\n" +
 	"\tPairField\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
