@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"golang.org/x/text/width"
+
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -77,8 +79,20 @@ func (l *pairList) cutHeader(patterns headerPatterns) (named [2][]int) {
 	return named
 }
 
+// wholeNumber matches an integer in a column with decimal places. With three places, the point may separate thousands.
+var wholeNumber = regexp.MustCompile(`^(\d+)[.,]00?$`)
+
+// nameIn returns the name of a record in a cell. Unless the cell names one as it is, that undoes what spreadsheets do to numbers.
+func (x *pairIndex) nameIn(cell string) string {
+	if x.find(cell) != nil {
+		return cell
+	}
+	return wholeNumber.ReplaceAllString(width.Fold.String(cell), "$1")
+}
+
 // mayName reports whether a text names a record in x, or looks as if it did.
 func (x *pairIndex) mayName(text string) bool {
+	text = x.nameIn(text)
 	shape := nameShape(text)
 	return shape != "" && x.shapes[shape] || x.find(text) != nil
 }
@@ -100,9 +114,9 @@ func cellAt(cells []string, i int) string {
 // pairs returns the lines that have both records. A list that was joined from several may repeat its header.
 func (l *pairList) pairs() (pairs []*adminv1.LinkPair) {
 	for _, line := range l.lines {
-		pair := &adminv1.LinkPair{Line: line.Line, Local: cellAt(line.Cells, l.used[0]), Partner: cellAt(line.Cells, l.used[1]), Follows: line.Follows}
-		if pair.Local != "" && pair.Partner != "" && !slices.Equal(line.Cells, l.header) {
-			pairs = append(pairs, pair)
+		local, other := l.sides[0].nameIn(cellAt(line.Cells, l.used[0])), l.sides[1].nameIn(cellAt(line.Cells, l.used[1]))
+		if local != "" && other != "" && !slices.Equal(line.Cells, l.header) {
+			pairs = append(pairs, &adminv1.LinkPair{Line: line.Line, Local: local, Partner: other, Follows: line.Follows})
 		}
 	}
 	return pairs
@@ -126,7 +140,7 @@ func (l *pairList) readColumn(x *pairIndex, number int) *pairColumn {
 	c, seen := &pairColumn{number: number}, map[*pairable]bool{}
 	counted := map[int]int{} // the lines by how much their number exceeds their index
 	for i := 0; i < len(l.lines); i += len(l.lines)/sampleLines + 1 {
-		cell := cellAt(l.lines[i].Cells, number)
+		cell := x.nameIn(cellAt(l.lines[i].Cells, number))
 		var record *pairable
 		if found := x.find(cell); found != nil && !seen[found[0]] {
 			record, seen[found[0]] = found[0], true
@@ -156,13 +170,13 @@ func (c columnChoice) pair(line int) (pair [2]*pairable, ok bool) {
 
 // choices returns the ways to read the list with the named columns, the best first. A side without any may have every other column.
 func (l *pairList) choices(named [2][]int) (all []columnChoice) {
-	width := len(l.header)
+	count := len(l.header)
 	for _, line := range l.lines {
-		width = max(width, len(line.Cells))
+		count = max(count, len(line.Cells))
 	}
 	var columns [2][]*pairColumn
 	for side, x := range l.sides {
-		for i := range width {
+		for i := range count {
 			if slices.Contains(named[side], i) || named[side] == nil && !slices.Contains(named[1-side], i) {
 				columns[side] = append(columns[side], l.readColumn(x, i))
 			}

@@ -44,6 +44,7 @@ func TestListOfPairsIsReadByItsHeader(t *testing.T) {
 		"No,Zendesk,Jira / 1,70,OPS-1 / 2,ZD-5,OPS-2 / 3,,OPS-3":          "70=OPS-1 ZD-5=OPS-2",
 		"Jira,Jira ID,Zendesk / OPS-1,10001,7 / OPS-2,10002,5":            "7=OPS-1 5=OPS-2",
 		"local,partner / OPS-1,7 / OPS-2,5":                               "7=OPS-1 5=OPS-2",
+		"No,Zendesk,Jira / 1,7.0,OPS-1 / 2,５,OPS-2 / 3,1.000,OPS-3":       "7=OPS-1 5=OPS-2 1.000=OPS-3",
 		"OPS-1,7 / OPS-2,5":                                               "7=OPS-1 5=OPS-2",
 		"1,OPS-1,Printer 2 / 2,OPS-2,Scanner":                             "1=OPS-1 2=OPS-2",
 		"77,OPS-77 / 7,OPS-1":                                             "77=OPS-77 7=OPS-1",

@@ -17,7 +17,7 @@ import (
 
 const ann, bob = "ann@example.org", "bob@example.org"
 
-var annsAddress = Address{
+var annsAddress = table.Address{
 	Redact: func(text string) string { return strings.ReplaceAll(text, ann, "*") },
 	IsIn:   func(v value.Value) bool { return strings.Contains(v.AsText(), ann) },
 }
@@ -72,14 +72,14 @@ func countInRows(t *testing.T, db store.Store, text string) (n int) {
 }
 
 func TestEraseAddressLeavesItInNoRow(t *testing.T) {
-	want := Traces{History: 2, Undos: 1, Notes: 11, Editors: 1, OldValues: 2, OldRules: 1}
+	want := table.Traces{History: 2, Undos: 1, Notes: 11, Editors: 1, OldValues: 2, OldRules: 1}
 	for _, pact := range []crdt.Pact{"", "ops"} {
 		db := storeWithAddresses(t)
 		anns, bobs := countInRows(t, db, ann), countInRows(t, db, bob)
 		if got, err := EraseAddress(db, pact, annsAddress, true); err != nil || got != want || countInRows(t, db, ann) != anns {
 			t.Errorf("the dry run found %+v, want %+v and no change; error %v", got, want, err)
 		}
-		if got, err := EraseAddress(db, "other", annsAddress, false); err != nil || got != (Traces{}) || countInRows(t, db, ann) != anns {
+		if got, err := EraseAddress(db, "other", annsAddress, false); err != nil || got != (table.Traces{}) || countInRows(t, db, ann) != anns {
 			t.Errorf("another pact has %+v; error %v", got, err)
 		}
 		if got, err := EraseAddress(db, pact, annsAddress, false); err != nil || got != want {
@@ -103,7 +103,7 @@ func TestEraseAddressKeepsWhatSyncingNeeds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := EraseAddress(db, "", annsAddress, false); err != nil || got != (Traces{Notes: 1, Rules: 2}) || countInRows(t, db, ann) != 2 {
+	if got, err := EraseAddress(db, "", annsAddress, false); err != nil || got != (table.Traces{Notes: 1, Rules: 2}) || countInRows(t, db, ann) != 2 {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	if due, err := store.Read(db, IsPurgeDue); err != nil || !due {

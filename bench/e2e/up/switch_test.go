@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/text/encoding/unicode"
+
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
@@ -237,6 +239,38 @@ func TestSwitchWithOneCommand(t *testing.T) {
 	in.wantFailure("names no pair", append(create, "pairs.csv")...)
 	in.Entente(append(create, "desk:subject")...)
 	s.wantSynced(1, 1, in)
+}
+
+// The numbers of the lines are also those of other customers' tickets.
+func TestSwitchByAListWithNumberedLines(t *testing.T) {
+	s := newSwitchover(t)
+	var others []connectors.Key
+	for _, title := range []string{"Invoice", "Password"} {
+		others = append(others, s.create(s.desk, "title", title))
+	}
+	var lines string
+	for i, title := range []string{"Crash", "Hang"} {
+		s.addPair(title, "", exalateByline)
+		must(t, s.desk.System.Edit(t.Context(), s.tickets[i], map[string]string{"title": fmt.Sprint("Complaint ", i)}))
+		lines += fmt.Sprintf("%s\t%s\tOPS-%d\t24\" Büro\r\n", others[i], s.tickets[i], i+1)
+	}
+	unicodeText, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("Our pairs\r\nNo\tZendesk\tJira\tNote\r\n" + lines)
+	must(t, err)
+	in := s.prepare("--no-start", "--template", "mirror")
+	wantText(t, in.upload(matchPage, unicodeText), "column 2 (Zendesk)", "column 3 (Jira)", "Complaint 0", "Crash", "24\" Büro")
+
+	create := []string{"sync", "create", "desk", "team:OPS", "--template", "mirror", "--yes", "--pairs", "pairs.csv"}
+	in.Write("pairs.csv", lines)
+	in.wantFailure("link.columns", create...)
+	in.Write("pairs.csv", unicodeText)
+	wantText(t, in.Entente("record", "link", "--system", "team", "--pairs", "pairs.csv"), "column 3 (Jira) for team", "column 2 (Zendesk) for desk", `"Complaint 1"`, `"Hang"`)
+	in.Entente(create...)
+	s.wantSynced(4, 4, in)
+	for i, title := range []string{"Invoice", "Password"} {
+		if fields, err := s.desk.System.Fields(t.Context(), others[i]); err != nil || fields["title"] != title {
+			t.Errorf("ticket %s has %v; error %v", others[i], fields, err)
+		}
+	}
 }
 
 func TestSwitchWithAPartner(t *testing.T) {

@@ -60,7 +60,7 @@ func delimiterBelowTitle(text string) string {
 	p := newParser([]byte(text[:min(len(text), sampleBytes)]), Dialect{})
 	best, bestRating := ",", []int{0, 0, 0}
 	for ; p.next < min(titleLines, p.lines()); p.next++ {
-		for _, delimiter := range []string{",", ";", "\t", "|"} {
+		for _, delimiter := range []string{"\t", ";", ",", "|"} { // in a tie, the one that texts have less often
 			r := p.rate(delimiter)
 			if rating := []int{r[1], -p.next, r[2]}; r[1] > 0 && slices.Compare(rating, bestRating) > 0 {
 				best, bestRating = delimiter, rating

@@ -52,14 +52,14 @@ func Parse(file string, src []byte) (*Document, []Finding) {
 	content := bytes.TrimLeft(src, "\n")
 	d.padding = len(src) - len(content)
 	decoder := yaml.NewDecoder(bytes.NewReader(content))
-	var doc, second yaml.Node
+	var doc yaml.Node
 	if err := decoder.Decode(&doc); errors.Is(err, io.EOF) {
 		d.Fail("yaml.missing_key", "", "", "the file is empty")
 		return nil, d.findings
 	} else if err != nil {
 		return nil, []Finding{d.syntaxFinding(err, src)}
 	}
-	if err := decoder.Decode(&second); err == nil {
+	if second, err := nextContent(decoder); err == nil {
 		d.positions[""] = Position{d.padding + max(second.Line, 1), max(second.Column, 1)}
 		d.Fail("yaml.syntax", "", "move it to its own file", "the file has a second YAML document")
 	} else if !errors.Is(err, io.EOF) {
@@ -75,6 +75,19 @@ func Parse(file string, src []byte) (*Document, []Finding) {
 		return nil, Sort(d.findings)
 	}
 	return d, nil
+}
+
+// nextContent returns the next document that is not empty, as the one after a final "---" is.
+func nextContent(decoder *yaml.Decoder) (*yaml.Node, error) {
+	for {
+		doc := &yaml.Node{}
+		if err := decoder.Decode(doc); err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(doc.Content, func(n *yaml.Node) bool { return n.ShortTag() != "!!null" || n.Value != "" }) {
+			return doc, nil
+		}
+	}
 }
 
 func shiftLines(n *yaml.Node, by int) {

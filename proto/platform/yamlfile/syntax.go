@@ -25,8 +25,10 @@ type token struct {
 }
 
 var (
-	keyLine   = regexp.MustCompile(`^( *)((?:- +)*)("[^"]*"|'[^']*'|[^\s#'"{\[][^#:]*):(?: +(.*))?$`)
-	blockText = regexp.MustCompile(`(^|[:-] +)[|>][-+0-9]*\s*(#.*)?$`)
+	keyLine = regexp.MustCompile(`^( *)((?:- +)*)("[^"]*"|'[^']*'|[^\s#'"{\[][^#:]*):(?: +(.*))?$`)
+	// noBreakSpace matches one in the indentation or after a key.
+	noBreakSpace = regexp.MustCompile(`^ *([\w-]+:)?\x{a0}`)
+	blockText    = regexp.MustCompile(`(^|[:-] +)[|>][-+0-9]*\s*(#.*)?$`)
 )
 
 // diagnoseSyntax returns a finding, without a code, for the first mistake that it recognizes, or nil.
@@ -42,6 +44,9 @@ func diagnoseSyntax(src []byte) *Finding {
 		}
 		if tab := strings.IndexByte(line[:indent], '\t'); tab >= 0 && s.quote.text == "" {
 			return s.finding(token{i, tab, "\t"}, "indent with spaces", "the indentation contains a tab")
+		}
+		if f := s.checkPasted(i); f != nil {
+			return f
 		}
 		if key := keyLine.FindStringSubmatch(line); key != nil {
 			if f := s.checkKey(i, key); f != nil {
@@ -59,6 +64,20 @@ func diagnoseSyntax(src []byte) *Finding {
 		}
 	}
 	return s.unclosed()
+}
+
+// checkPasted checks a line for what comes along when YAML is copied from a page or from another program's file.
+func (s *syntaxScanner) checkPasted(n int) *Finding {
+	switch line, space := s.lines[n], noBreakSpace.FindStringIndex(s.lines[n]); {
+	case s.quote.text != "":
+	case strings.HasPrefix(line, "```"):
+		return s.finding(token{line: n}, "remove this line, and the one that closes the block", "this is a fence of Markdown, and not YAML")
+	case strings.HasPrefix(line, "%YAML 1.2"):
+		return s.finding(token{line: n}, "remove this line", "the directive %%YAML 1.2 is not supported")
+	case space != nil:
+		return s.finding(token{line: n, column: space[1] - len("\u00a0")}, "replace it with an ordinary space", "this is a no-break space")
+	}
+	return nil
 }
 
 // checkKey checks a line that starts with a key for unclosed quotes or brackets above it, wrong

@@ -83,8 +83,6 @@ func (f *eraseFlags) run(c *Session, names []string) error {
 	question, done := "Permanently erase "+count+" at all sites?", "started the erasure of "+count
 	if len(e.records) == 0 {
 		question, done = "Permanently remove the address?", "removed the address"
-	} else if e.address != nil {
-		question, done = "Permanently erase "+count+" at all sites, and remove the address?", done+", and removed the address"
 	}
 	switch {
 	case len(e.records) == 0 && e.address == nil:

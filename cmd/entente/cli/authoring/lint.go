@@ -24,7 +24,7 @@ func newLint() *cobra.Command {
 	var strict, offline bool
 	c := cmdutil.NewCommand("lint PATH...", "Validate pacts, bindings, people tables and profiles offline",
 		"Validate pacts, bindings, people tables and profiles, including YAML blocks in Markdown files. A directory, or DIR/..., is\n"+
-			"searched recursively. No network or credentials are needed, and no file is changed.\n"+
+			"searched recursively, and each skipped YAML file is listed. No network or credentials are needed, and no file is changed.\n"+
 			"The exit code is 2 if there are errors.")
 	c.Args = cobra.MinimumNArgs(1)
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -83,12 +83,12 @@ func untyped(n yamlfile.Node) any {
 }
 
 func TestDocsMatchSchemas(t *testing.T) {
-	sources, _, err := walk([]string{"../../../../docs", "../../../../deploy", "../../../../connectors/profiles"})
+	found, err := walk([]string{"../../../../docs", "../../../../deploy", "../../../../connectors/profiles"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	byKind, validated := compileSchemas(t), map[string]int{}
-	for _, s := range sources {
+	for _, s := range found.sources {
 		doc, findings := yamlfile.Parse(s.file, s.src)
 		if doc == nil {
 			t.Fatal(findings)
@@ -106,7 +106,7 @@ func TestDocsMatchSchemas(t *testing.T) {
 // The schemas reject the key, type and enum errors that lint finds, so that editors show them.
 func TestSchemasRejectWhatLintRejects(t *testing.T) {
 	const dir = "../testdata/broken"
-	sources, _, err := walk([]string{dir})
+	found, err := walk([]string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,12 +118,12 @@ func TestSchemasRejectWhatLintRejects(t *testing.T) {
 		"pact-version-missing", "pact-version-text", "scope-number", "system-missing", "value-missing",
 		"version-of-the-future",
 	} {
-		at := slices.IndexFunc(sources, func(s source) bool { return filepath.Base(s.file) == name+".yaml" })
+		at := slices.IndexFunc(found.sources, func(s source) bool { return filepath.Base(s.file) == name+".yaml" })
 		if at < 0 {
 			t.Fatalf("there is no broken file %s", name)
 		}
-		doc, _ := yamlfile.Parse(name, sources[at].src)
-		if all[sources[at].kind].Validate(untyped(doc.Root())) == nil {
+		doc, _ := yamlfile.Parse(name, found.sources[at].src)
+		if all[found.sources[at].kind].Validate(untyped(doc.Root())) == nil {
 			t.Errorf("the schema accepts %s", name)
 		}
 	}

@@ -96,7 +96,7 @@ func (w *walker) visit(path string, entry fs.DirEntry, err error) error {
 
 // addFile reads one file. explicit means that it was given as an argument.
 func (w *walker) addFile(path string, explicit bool) error {
-	ext := filepath.Ext(path)
+	ext := strings.ToLower(filepath.Ext(path))
 	isYAML := ext == ".yaml" || ext == ".yml"
 	if w.seen[path] || !isYAML && ext != ".md" {
 		if explicit && !w.seen[path] {
@@ -185,7 +185,9 @@ func (w *walker) addDocument(s source, explicit bool) {
 		return
 	}
 	doc, findings := yamlfile.Parse(s.file, s.src)
-	if doc != nil {
+	if doc != nil && s.kind == "" {
+		findings = []yamlfile.Finding{doc.Finding("yaml.value", "/kind", "add one of "+strings.Join(lintedKinds, ", "), "kind is missing")}
+	} else if doc != nil {
 		suggestion := yamlfile.DidYouMean(s.kind, lintedKinds)
 		if isServer {
 			suggestion = "check it with entente doctor -f FILE"
