@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	walkedBinding = "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: a}\npact: tickets\nsystem: {name: a}\nfields:\n  owner: {local: owner, people: people.yaml}\n"
-	walkedPact    = "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: tickets}\nversion: 1\nrecord: ticket\nmembers: [acme]\nfields:\n  owner: {type: person}\n"
+	walkedBinding = "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: a}\npact: tickets@1\nsystem: {name: a}\nfields:\n  owner: {field: owner, match_by: email, people: people.yaml}\n"
+	walkedPact    = "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: tickets, version: 1}\nrecord: ticket\nmembers: [acme, globex]\nfields:\n  owner: {type: person, share: [email]}\n"
 	walkedPeople  = "apiVersion: entente/v1\nkind: People\npeople:\n  jose@example.org: José\n"
 )
 
