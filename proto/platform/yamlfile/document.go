@@ -2,6 +2,7 @@ package yamlfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -44,21 +45,21 @@ type Document struct {
 // findings.
 func Parse(file string, src []byte) (*Document, []Finding) {
 	d := &Document{File: file, positions: map[string]Position{"": {1, 1}}, keys: map[string]Position{}, origins: map[string]string{}}
-	if len(src) > MaxBytes {
+	if src = UTF8(src); len(src) > MaxBytes {
 		d.Fail("yaml.syntax", "", "", "the file has %d bytes, limit %d", len(src), MaxBytes)
 		return nil, d.findings
 	}
 	content := bytes.TrimLeft(src, "\n")
 	d.padding = len(src) - len(content)
 	decoder := yaml.NewDecoder(bytes.NewReader(content))
-	var doc, second yaml.Node
+	var doc yaml.Node
 	if err := decoder.Decode(&doc); errors.Is(err, io.EOF) {
 		d.Fail("yaml.missing_key", "", "", "the file is empty")
 		return nil, d.findings
 	} else if err != nil {
 		return nil, []Finding{d.syntaxFinding(err, src)}
 	}
-	if err := decoder.Decode(&second); err == nil {
+	if second, err := nextContent(decoder); err == nil {
 		d.positions[""] = Position{d.padding + max(second.Line, 1), max(second.Column, 1)}
 		d.Fail("yaml.syntax", "", "move it to its own file", "the file has a second YAML document")
 	} else if !errors.Is(err, io.EOF) {
@@ -74,6 +75,19 @@ func Parse(file string, src []byte) (*Document, []Finding) {
 		return nil, Sort(d.findings)
 	}
 	return d, nil
+}
+
+// nextContent returns the next document that is not empty, as the one after a final "---" is.
+func nextContent(decoder *yaml.Decoder) (*yaml.Node, error) {
+	for {
+		doc := &yaml.Node{}
+		if err := decoder.Decode(doc); err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(doc.Content, func(n *yaml.Node) bool { return n.ShortTag() != "!!null" || n.Value != "" }) {
+			return doc, nil
+		}
+	}
 }
 
 func shiftLines(n *yaml.Node, by int) {
@@ -259,7 +273,7 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 // syntaxFinding converts a parser error, which has a line number at best, to a finding.
 func (d *Document) syntaxFinding(err error, src []byte) Finding {
 	const code = "yaml.syntax"
-	if f := diagnoseSyntax(src); f != nil {
+	if f := cmp.Or(diagnoseEncoding(src), diagnoseSyntax(src)); f != nil {
 		f.Code, f.File = code, d.File
 		return *f
 	}
