@@ -35,6 +35,7 @@ const (
 	// Save ResolveInboxItemRequest.pairs in the rules, and retry.
 	InboxAction_INBOX_ACTION_PAIR InboxAction = 4
 	// Let a mass change through, or discard it. ALWAYS also saves that such changes of the table need no approval.
+	// For InboxItem.foreign_key, it saves that deletes may cascade through that key, and retries.
 	InboxAction_INBOX_ACTION_APPROVE InboxAction = 5
 	InboxAction_INBOX_ACTION_ALWAYS  InboxAction = 6
 	InboxAction_INBOX_ACTION_REJECT  InboxAction = 7
@@ -56,6 +57,8 @@ const (
 	InboxAction_INBOX_ACTION_SECRET InboxAction = 17
 	// Sync the records that differ.
 	InboxAction_INBOX_ACTION_REPAIR InboxAction = 18
+	// Rows with the same primary key are different rows. This site's row gets a new id, and the rows that refer to it follow.
+	InboxAction_INBOX_ACTION_BOTH InboxAction = 45
 )
 
 // Enum value maps for InboxAction.
@@ -80,6 +83,7 @@ var (
 		16: "INBOX_ACTION_REPLACE",
 		17: "INBOX_ACTION_SECRET",
 		18: "INBOX_ACTION_REPAIR",
+		45: "INBOX_ACTION_BOTH",
 	}
 	InboxAction_value = map[string]int32{
 		"INBOX_ACTION_UNSPECIFIED": 0,
@@ -101,6 +105,7 @@ var (
 		"INBOX_ACTION_REPLACE":     16,
 		"INBOX_ACTION_SECRET":      17,
 		"INBOX_ACTION_REPAIR":      18,
+		"INBOX_ACTION_BOTH":        45,
 	}
 )
 
@@ -299,13 +304,21 @@ type InboxItem struct {
 	Statement bool `protobuf:"varint,19,opt,name=statement,proto3" json:"statement,omitempty"`
 	// The systems whose rules INBOX_ACTION_ALWAYS changes.
 	AlwaysSystems []string `protobuf:"bytes,40,rep,name=always_systems,json=alwaysSystems,proto3" json:"always_systems,omitempty"`
+	// True for the approval of changes in a file, which may be cut off or reformatted.
+	File bool `protobuf:"varint,60,opt,name=file,proto3" json:"file,omitempty"`
 	// Problem.subject and Problem.instance, if the item is a problem.
 	Subject  string `protobuf:"bytes,20,opt,name=subject,proto3" json:"subject,omitempty"`
 	Instance string `protobuf:"bytes,21,opt,name=instance,proto3" json:"instance,omitempty"`
 	// The agent's message, its remedy, and the arguments of a command that shows more. They are technical details.
-	Message       string   `protobuf:"bytes,22,opt,name=message,proto3" json:"message,omitempty"`
-	Remedy        string   `protobuf:"bytes,23,opt,name=remedy,proto3" json:"remedy,omitempty"`
-	Command       []string `protobuf:"bytes,24,rep,name=command,proto3" json:"command,omitempty"`
+	Message string   `protobuf:"bytes,22,opt,name=message,proto3" json:"message,omitempty"`
+	Remedy  string   `protobuf:"bytes,23,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	Command []string `protobuf:"bytes,24,rep,name=command,proto3" json:"command,omitempty"`
+	// The foreign key that keeps rows from being deleted, as TABLE.COLUMN. It is "*" if the account cannot see the foreign keys.
+	ForeignKey string `protobuf:"bytes,45,opt,name=foreign_key,json=foreignKey,proto3" json:"foreign_key,omitempty"`
+	// The SQL that lets the account look for the referring rows, if it cannot.
+	Grant string `protobuf:"bytes,46,opt,name=grant,proto3" json:"grant,omitempty"`
+	// True if a database has lost rows, and has given their ids to other rows.
+	ReusedIds     bool `protobuf:"varint,47,opt,name=reused_ids,json=reusedIds,proto3" json:"reused_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -480,6 +493,13 @@ func (x *InboxItem) GetAlwaysSystems() []string {
 	return nil
 }
 
+func (x *InboxItem) GetFile() bool {
+	if x != nil {
+		return x.File
+	}
+	return false
+}
+
 func (x *InboxItem) GetSubject() string {
 	if x != nil {
 		return x.Subject
@@ -513,6 +533,27 @@ func (x *InboxItem) GetCommand() []string {
 		return x.Command
 	}
 	return nil
+}
+
+func (x *InboxItem) GetForeignKey() string {
+	if x != nil {
+		return x.ForeignKey
+	}
+	return ""
+}
+
+func (x *InboxItem) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+func (x *InboxItem) GetReusedIds() bool {
+	if x != nil {
+		return x.ReusedIds
+	}
+	return false
 }
 
 // InboxSystem is one of the agent's systems, or a partner.
@@ -780,7 +821,9 @@ type InboxRecord struct {
 	// Why a partner has not applied the change.
 	Unapplied UnappliedReason `protobuf:"varint,15,opt,name=unapplied,proto3,enum=entente.admin.v1.UnappliedReason" json:"unapplied,omitempty"`
 	// The agent's message. It is a technical detail.
-	Message       string `protobuf:"bytes,16,opt,name=message,proto3" json:"message,omitempty"`
+	Message string `protobuf:"bytes,16,opt,name=message,proto3" json:"message,omitempty"`
+	// The two different rows that have one primary key. Only an administrator gets them, and not offline.
+	Rows          []*InboxRow `protobuf:"bytes,45,rep,name=rows,proto3" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -927,6 +970,120 @@ func (x *InboxRecord) GetMessage() string {
 	return ""
 }
 
+func (x *InboxRecord) GetRows() []*InboxRow {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+// InboxRow is a row in one system, with a few of its columns. Those that differ from the other row come first.
+type InboxRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Unset if there are several other sides.
+	System        *InboxSystem   `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	Columns       []*InboxColumn `protobuf:"bytes,2,rep,name=columns,proto3" json:"columns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InboxRow) Reset() {
+	*x = InboxRow{}
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InboxRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InboxRow) ProtoMessage() {}
+
+func (x *InboxRow) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InboxRow.ProtoReflect.Descriptor instead.
+func (*InboxRow) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *InboxRow) GetSystem() *InboxSystem {
+	if x != nil {
+		return x.System
+	}
+	return nil
+}
+
+func (x *InboxRow) GetColumns() []*InboxColumn {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+type InboxColumn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// As in InboxValue.
+	Text          string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InboxColumn) Reset() {
+	*x = InboxColumn{}
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InboxColumn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InboxColumn) ProtoMessage() {}
+
+func (x *InboxColumn) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InboxColumn.ProtoReflect.Descriptor instead.
+func (*InboxColumn) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *InboxColumn) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *InboxColumn) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // InboxCopy is a record in one system.
 type InboxCopy struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -943,7 +1100,7 @@ type InboxCopy struct {
 
 func (x *InboxCopy) Reset() {
 	*x = InboxCopy{}
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1112,7 @@ func (x *InboxCopy) String() string {
 func (*InboxCopy) ProtoMessage() {}
 
 func (x *InboxCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1125,7 @@ func (x *InboxCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxCopy.ProtoReflect.Descriptor instead.
 func (*InboxCopy) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{5}
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *InboxCopy) GetSystem() *InboxSystem {
@@ -1011,7 +1168,7 @@ type ListInboxRequest struct {
 
 func (x *ListInboxRequest) Reset() {
 	*x = ListInboxRequest{}
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1180,7 @@ func (x *ListInboxRequest) String() string {
 func (*ListInboxRequest) ProtoMessage() {}
 
 func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1193,7 @@ func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxRequest.ProtoReflect.Descriptor instead.
 func (*ListInboxRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{6}
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListInboxRequest) GetPact() string {
@@ -1062,7 +1219,7 @@ type ListInboxResponse struct {
 
 func (x *ListInboxResponse) Reset() {
 	*x = ListInboxResponse{}
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1231,7 @@ func (x *ListInboxResponse) String() string {
 func (*ListInboxResponse) ProtoMessage() {}
 
 func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1244,7 @@ func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxResponse.ProtoReflect.Descriptor instead.
 func (*ListInboxResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{7}
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListInboxResponse) GetItems() []*InboxItem {
@@ -1115,7 +1272,7 @@ type GetInboxItemRequest struct {
 
 func (x *GetInboxItemRequest) Reset() {
 	*x = GetInboxItemRequest{}
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1127,7 +1284,7 @@ func (x *GetInboxItemRequest) String() string {
 func (*GetInboxItemRequest) ProtoMessage() {}
 
 func (x *GetInboxItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1140,7 +1297,7 @@ func (x *GetInboxItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInboxItemRequest.ProtoReflect.Descriptor instead.
 func (*GetInboxItemRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{8}
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetInboxItemRequest) GetPageSize() int32 {
@@ -1202,7 +1359,7 @@ type GetInboxItemResponse struct {
 
 func (x *GetInboxItemResponse) Reset() {
 	*x = GetInboxItemResponse{}
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1371,7 @@ func (x *GetInboxItemResponse) String() string {
 func (*GetInboxItemResponse) ProtoMessage() {}
 
 func (x *GetInboxItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1384,7 @@ func (x *GetInboxItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInboxItemResponse.ProtoReflect.Descriptor instead.
 func (*GetInboxItemResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{9}
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetInboxItemResponse) GetItem() *InboxItem {
@@ -1286,7 +1443,7 @@ type InboxChoices struct {
 
 func (x *InboxChoices) Reset() {
 	*x = InboxChoices{}
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1298,7 +1455,7 @@ func (x *InboxChoices) String() string {
 func (*InboxChoices) ProtoMessage() {}
 
 func (x *InboxChoices) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1311,7 +1468,7 @@ func (x *InboxChoices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxChoices.ProtoReflect.Descriptor instead.
 func (*InboxChoices) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{10}
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *InboxChoices) GetValues() []*ValueChoice {
@@ -1355,7 +1512,7 @@ type ResolveInboxItemRequest struct {
 
 func (x *ResolveInboxItemRequest) Reset() {
 	*x = ResolveInboxItemRequest{}
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1524,7 @@ func (x *ResolveInboxItemRequest) String() string {
 func (*ResolveInboxItemRequest) ProtoMessage() {}
 
 func (x *ResolveInboxItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1537,7 @@ func (x *ResolveInboxItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveInboxItemRequest.ProtoReflect.Descriptor instead.
 func (*ResolveInboxItemRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{11}
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ResolveInboxItemRequest) GetId() string {
@@ -1466,7 +1623,7 @@ type ResolveInboxItemResponse struct {
 
 func (x *ResolveInboxItemResponse) Reset() {
 	*x = ResolveInboxItemResponse{}
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1478,7 +1635,7 @@ func (x *ResolveInboxItemResponse) String() string {
 func (*ResolveInboxItemResponse) ProtoMessage() {}
 
 func (x *ResolveInboxItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_inbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1491,7 +1648,7 @@ func (x *ResolveInboxItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveInboxItemResponse.ProtoReflect.Descriptor instead.
 func (*ResolveInboxItemResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_agent_inbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ResolveInboxItemResponse) GetResolved() uint32 {
@@ -1519,7 +1676,8 @@ var File_entente_admin_v1_agent_inbox_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa9\t\n" +
+	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x93\n" +
+	"\n" +
 	"\tInboxItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x04kind\x18\x02 \x01(\x0e2 .entente.admin.v1.InboxItem.KindR\x04kind\x12@\n" +
@@ -1541,12 +1699,18 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\x06reason\x18\x11 \x01(\tR\x06reason\x127\n" +
 	"\aactions\x18\x12 \x03(\x0e2\x1d.entente.admin.v1.InboxActionR\aactions\x12\x1c\n" +
 	"\tstatement\x18\x13 \x01(\bR\tstatement\x12%\n" +
-	"\x0ealways_systems\x18( \x03(\tR\ralwaysSystems\x12\x18\n" +
+	"\x0ealways_systems\x18( \x03(\tR\ralwaysSystems\x12\x12\n" +
+	"\x04file\x18< \x01(\bR\x04file\x12\x18\n" +
 	"\asubject\x18\x14 \x01(\tR\asubject\x12\x1a\n" +
 	"\binstance\x18\x15 \x01(\tR\binstance\x12\x18\n" +
 	"\amessage\x18\x16 \x01(\tR\amessage\x12\x16\n" +
 	"\x06remedy\x18\x17 \x01(\tR\x06remedy\x12\x18\n" +
-	"\acommand\x18\x18 \x03(\tR\acommand\"\xb7\x01\n" +
+	"\acommand\x18\x18 \x03(\tR\acommand\x12\x1f\n" +
+	"\vforeign_key\x18- \x01(\tR\n" +
+	"foreignKey\x12\x14\n" +
+	"\x05grant\x18. \x01(\tR\x05grant\x12\x1d\n" +
+	"\n" +
+	"reused_ids\x18/ \x01(\bR\treusedIds\"\xb7\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vKIND_CHANGE\x10\x01\x12\x11\n" +
@@ -1582,7 +1746,7 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\x06origin\x18\x05 \x01(\tR\x06origin\x12*\n" +
 	"\x02at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
 	"\x05bytes\x18\a \x01(\x03R\x05bytes\x12\x18\n" +
-	"\adeleted\x18\b \x01(\bR\adeleted\"\x9f\x05\n" +
+	"\adeleted\x18\b \x01(\bR\adeleted\"\xcf\x05\n" +
 	"\vInboxRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
@@ -1601,7 +1765,14 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\x05rival\x18\r \x01(\tR\x05rival\x12'\n" +
 	"\x0forder_uncertain\x18\x0e \x01(\bR\x0eorderUncertain\x12?\n" +
 	"\tunapplied\x18\x0f \x01(\x0e2!.entente.admin.v1.UnappliedReasonR\tunapplied\x12\x18\n" +
-	"\amessage\x18\x10 \x01(\tR\amessage\"\xa4\x01\n" +
+	"\amessage\x18\x10 \x01(\tR\amessage\x12.\n" +
+	"\x04rows\x18- \x03(\v2\x1a.entente.admin.v1.InboxRowR\x04rows\"z\n" +
+	"\bInboxRow\x125\n" +
+	"\x06system\x18\x01 \x01(\v2\x1d.entente.admin.v1.InboxSystemR\x06system\x127\n" +
+	"\acolumns\x18\x02 \x03(\v2\x1d.entente.admin.v1.InboxColumnR\acolumns\"5\n" +
+	"\vInboxColumn\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xa4\x01\n" +
 	"\tInboxCopy\x125\n" +
 	"\x06system\x18\x01 \x01(\v2\x1d.entente.admin.v1.InboxSystemR\x06system\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -1650,7 +1821,7 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\x18ResolveInboxItemResponse\x12\x1a\n" +
 	"\bresolved\x18\x01 \x01(\rR\bresolved\x12\x18\n" +
 	"\arefused\x18\x02 \x01(\rR\arefused\x12>\n" +
-	"\apreview\x18\x03 \x01(\v2$.entente.admin.v1.ChangeLinkResponseR\apreview*\xe6\x03\n" +
+	"\apreview\x18\x03 \x01(\v2$.entente.admin.v1.ChangeLinkResponseR\apreview*\xfd\x03\n" +
 	"\vInboxAction\x12\x1c\n" +
 	"\x18INBOX_ACTION_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12INBOX_ACTION_RETRY\x10\x01\x12\x15\n" +
@@ -1671,7 +1842,8 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\x12INBOX_ACTION_MERGE\x10\x0f\x12\x18\n" +
 	"\x14INBOX_ACTION_REPLACE\x10\x10\x12\x17\n" +
 	"\x13INBOX_ACTION_SECRET\x10\x11\x12\x17\n" +
-	"\x13INBOX_ACTION_REPAIR\x10\x122\xb8\x02\n" +
+	"\x13INBOX_ACTION_REPAIR\x10\x12\x12\x15\n" +
+	"\x11INBOX_ACTION_BOTH\x10-2\xb8\x02\n" +
 	"\fInboxService\x12Y\n" +
 	"\tListInbox\x12\".entente.admin.v1.ListInboxRequest\x1a#.entente.admin.v1.ListInboxResponse\"\x03\x90\x02\x01\x12b\n" +
 	"\fGetInboxItem\x12%.entente.admin.v1.GetInboxItemRequest\x1a&.entente.admin.v1.GetInboxItemResponse\"\x03\x90\x02\x01\x12i\n" +
@@ -1690,7 +1862,7 @@ func file_entente_admin_v1_agent_inbox_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_inbox_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_entente_admin_v1_agent_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_entente_admin_v1_agent_inbox_proto_goTypes = []any{
 	(InboxAction)(0),                 // 0: entente.admin.v1.InboxAction
 	(InboxItem_Kind)(0),              // 1: entente.admin.v1.InboxItem.Kind
@@ -1700,19 +1872,21 @@ var file_entente_admin_v1_agent_inbox_proto_goTypes = []any{
 	(*InboxField)(nil),               // 5: entente.admin.v1.InboxField
 	(*InboxValue)(nil),               // 6: entente.admin.v1.InboxValue
 	(*InboxRecord)(nil),              // 7: entente.admin.v1.InboxRecord
-	(*InboxCopy)(nil),                // 8: entente.admin.v1.InboxCopy
-	(*ListInboxRequest)(nil),         // 9: entente.admin.v1.ListInboxRequest
-	(*ListInboxResponse)(nil),        // 10: entente.admin.v1.ListInboxResponse
-	(*GetInboxItemRequest)(nil),      // 11: entente.admin.v1.GetInboxItemRequest
-	(*GetInboxItemResponse)(nil),     // 12: entente.admin.v1.GetInboxItemResponse
-	(*InboxChoices)(nil),             // 13: entente.admin.v1.InboxChoices
-	(*ResolveInboxItemRequest)(nil),  // 14: entente.admin.v1.ResolveInboxItemRequest
-	(*ResolveInboxItemResponse)(nil), // 15: entente.admin.v1.ResolveInboxItemResponse
-	nil,                              // 16: entente.admin.v1.ResolveInboxItemRequest.PairsEntry
-	(*timestamppb.Timestamp)(nil),    // 17: google.protobuf.Timestamp
-	(UnappliedReason)(0),             // 18: entente.admin.v1.UnappliedReason
-	(*ValueChoice)(nil),              // 19: entente.admin.v1.ValueChoice
-	(*ChangeLinkResponse)(nil),       // 20: entente.admin.v1.ChangeLinkResponse
+	(*InboxRow)(nil),                 // 8: entente.admin.v1.InboxRow
+	(*InboxColumn)(nil),              // 9: entente.admin.v1.InboxColumn
+	(*InboxCopy)(nil),                // 10: entente.admin.v1.InboxCopy
+	(*ListInboxRequest)(nil),         // 11: entente.admin.v1.ListInboxRequest
+	(*ListInboxResponse)(nil),        // 12: entente.admin.v1.ListInboxResponse
+	(*GetInboxItemRequest)(nil),      // 13: entente.admin.v1.GetInboxItemRequest
+	(*GetInboxItemResponse)(nil),     // 14: entente.admin.v1.GetInboxItemResponse
+	(*InboxChoices)(nil),             // 15: entente.admin.v1.InboxChoices
+	(*ResolveInboxItemRequest)(nil),  // 16: entente.admin.v1.ResolveInboxItemRequest
+	(*ResolveInboxItemResponse)(nil), // 17: entente.admin.v1.ResolveInboxItemResponse
+	nil,                              // 18: entente.admin.v1.ResolveInboxItemRequest.PairsEntry
+	(*timestamppb.Timestamp)(nil),    // 19: google.protobuf.Timestamp
+	(UnappliedReason)(0),             // 20: entente.admin.v1.UnappliedReason
+	(*ValueChoice)(nil),              // 21: entente.admin.v1.ValueChoice
+	(*ChangeLinkResponse)(nil),       // 22: entente.admin.v1.ChangeLinkResponse
 }
 var file_entente_admin_v1_agent_inbox_proto_depIdxs = []int32{
 	1,  // 0: entente.admin.v1.InboxItem.kind:type_name -> entente.admin.v1.InboxItem.Kind
@@ -1720,40 +1894,43 @@ var file_entente_admin_v1_agent_inbox_proto_depIdxs = []int32{
 	4,  // 2: entente.admin.v1.InboxItem.system:type_name -> entente.admin.v1.InboxSystem
 	4,  // 3: entente.admin.v1.InboxItem.other:type_name -> entente.admin.v1.InboxSystem
 	5,  // 4: entente.admin.v1.InboxItem.field:type_name -> entente.admin.v1.InboxField
-	17, // 5: entente.admin.v1.InboxItem.since:type_name -> google.protobuf.Timestamp
+	19, // 5: entente.admin.v1.InboxItem.since:type_name -> google.protobuf.Timestamp
 	6,  // 6: entente.admin.v1.InboxItem.values:type_name -> entente.admin.v1.InboxValue
 	7,  // 7: entente.admin.v1.InboxItem.example:type_name -> entente.admin.v1.InboxRecord
 	0,  // 8: entente.admin.v1.InboxItem.actions:type_name -> entente.admin.v1.InboxAction
-	17, // 9: entente.admin.v1.InboxValue.at:type_name -> google.protobuf.Timestamp
-	8,  // 10: entente.admin.v1.InboxRecord.copies:type_name -> entente.admin.v1.InboxCopy
+	19, // 9: entente.admin.v1.InboxValue.at:type_name -> google.protobuf.Timestamp
+	10, // 10: entente.admin.v1.InboxRecord.copies:type_name -> entente.admin.v1.InboxCopy
 	5,  // 11: entente.admin.v1.InboxRecord.field:type_name -> entente.admin.v1.InboxField
 	6,  // 12: entente.admin.v1.InboxRecord.waiting:type_name -> entente.admin.v1.InboxValue
 	6,  // 13: entente.admin.v1.InboxRecord.current:type_name -> entente.admin.v1.InboxValue
-	17, // 14: entente.admin.v1.InboxRecord.since:type_name -> google.protobuf.Timestamp
+	19, // 14: entente.admin.v1.InboxRecord.since:type_name -> google.protobuf.Timestamp
 	0,  // 15: entente.admin.v1.InboxRecord.actions:type_name -> entente.admin.v1.InboxAction
 	0,  // 16: entente.admin.v1.InboxRecord.decision:type_name -> entente.admin.v1.InboxAction
-	18, // 17: entente.admin.v1.InboxRecord.unapplied:type_name -> entente.admin.v1.UnappliedReason
-	4,  // 18: entente.admin.v1.InboxCopy.system:type_name -> entente.admin.v1.InboxSystem
-	6,  // 19: entente.admin.v1.InboxCopy.present:type_name -> entente.admin.v1.InboxValue
-	3,  // 20: entente.admin.v1.ListInboxResponse.items:type_name -> entente.admin.v1.InboxItem
-	3,  // 21: entente.admin.v1.GetInboxItemResponse.item:type_name -> entente.admin.v1.InboxItem
-	7,  // 22: entente.admin.v1.GetInboxItemResponse.records:type_name -> entente.admin.v1.InboxRecord
-	13, // 23: entente.admin.v1.GetInboxItemResponse.choices:type_name -> entente.admin.v1.InboxChoices
-	19, // 24: entente.admin.v1.InboxChoices.values:type_name -> entente.admin.v1.ValueChoice
-	0,  // 25: entente.admin.v1.ResolveInboxItemRequest.action:type_name -> entente.admin.v1.InboxAction
-	16, // 26: entente.admin.v1.ResolveInboxItemRequest.pairs:type_name -> entente.admin.v1.ResolveInboxItemRequest.PairsEntry
-	20, // 27: entente.admin.v1.ResolveInboxItemResponse.preview:type_name -> entente.admin.v1.ChangeLinkResponse
-	9,  // 28: entente.admin.v1.InboxService.ListInbox:input_type -> entente.admin.v1.ListInboxRequest
-	11, // 29: entente.admin.v1.InboxService.GetInboxItem:input_type -> entente.admin.v1.GetInboxItemRequest
-	14, // 30: entente.admin.v1.InboxService.ResolveInboxItem:input_type -> entente.admin.v1.ResolveInboxItemRequest
-	10, // 31: entente.admin.v1.InboxService.ListInbox:output_type -> entente.admin.v1.ListInboxResponse
-	12, // 32: entente.admin.v1.InboxService.GetInboxItem:output_type -> entente.admin.v1.GetInboxItemResponse
-	15, // 33: entente.admin.v1.InboxService.ResolveInboxItem:output_type -> entente.admin.v1.ResolveInboxItemResponse
-	31, // [31:34] is the sub-list for method output_type
-	28, // [28:31] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	20, // 17: entente.admin.v1.InboxRecord.unapplied:type_name -> entente.admin.v1.UnappliedReason
+	8,  // 18: entente.admin.v1.InboxRecord.rows:type_name -> entente.admin.v1.InboxRow
+	4,  // 19: entente.admin.v1.InboxRow.system:type_name -> entente.admin.v1.InboxSystem
+	9,  // 20: entente.admin.v1.InboxRow.columns:type_name -> entente.admin.v1.InboxColumn
+	4,  // 21: entente.admin.v1.InboxCopy.system:type_name -> entente.admin.v1.InboxSystem
+	6,  // 22: entente.admin.v1.InboxCopy.present:type_name -> entente.admin.v1.InboxValue
+	3,  // 23: entente.admin.v1.ListInboxResponse.items:type_name -> entente.admin.v1.InboxItem
+	3,  // 24: entente.admin.v1.GetInboxItemResponse.item:type_name -> entente.admin.v1.InboxItem
+	7,  // 25: entente.admin.v1.GetInboxItemResponse.records:type_name -> entente.admin.v1.InboxRecord
+	15, // 26: entente.admin.v1.GetInboxItemResponse.choices:type_name -> entente.admin.v1.InboxChoices
+	21, // 27: entente.admin.v1.InboxChoices.values:type_name -> entente.admin.v1.ValueChoice
+	0,  // 28: entente.admin.v1.ResolveInboxItemRequest.action:type_name -> entente.admin.v1.InboxAction
+	18, // 29: entente.admin.v1.ResolveInboxItemRequest.pairs:type_name -> entente.admin.v1.ResolveInboxItemRequest.PairsEntry
+	22, // 30: entente.admin.v1.ResolveInboxItemResponse.preview:type_name -> entente.admin.v1.ChangeLinkResponse
+	11, // 31: entente.admin.v1.InboxService.ListInbox:input_type -> entente.admin.v1.ListInboxRequest
+	13, // 32: entente.admin.v1.InboxService.GetInboxItem:input_type -> entente.admin.v1.GetInboxItemRequest
+	16, // 33: entente.admin.v1.InboxService.ResolveInboxItem:input_type -> entente.admin.v1.ResolveInboxItemRequest
+	12, // 34: entente.admin.v1.InboxService.ListInbox:output_type -> entente.admin.v1.ListInboxResponse
+	14, // 35: entente.admin.v1.InboxService.GetInboxItem:output_type -> entente.admin.v1.GetInboxItemResponse
+	17, // 36: entente.admin.v1.InboxService.ResolveInboxItem:output_type -> entente.admin.v1.ResolveInboxItemResponse
+	34, // [34:37] is the sub-list for method output_type
+	31, // [31:34] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_inbox_proto_init() }
@@ -1770,7 +1947,7 @@ func file_entente_admin_v1_agent_inbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_inbox_proto_rawDesc), len(file_entente_admin_v1_agent_inbox_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   14,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

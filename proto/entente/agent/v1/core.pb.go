@@ -23,6 +23,70 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type Migration_Phase int32
+
+const (
+	Migration_PHASE_DONE      Migration_Phase = 0
+	Migration_PHASE_CHECKING  Migration_Phase = 1 // the changed rows are counted, in rounds
+	Migration_PHASE_WAITING   Migration_Phase = 2 // the other databases have yet to migrate, or to send their values
+	Migration_PHASE_SENDING   Migration_Phase = 3 // all have migrated, and this one sends its values
+	Migration_PHASE_COMPARING Migration_Phase = 4 // another has sent its values
+	Migration_PHASE_REVIEWING Migration_Phase = 5 // the rows have been compared, and the differences wait for an operator
+	Migration_PHASE_RELEASING Migration_Phase = 6 // an operator has released the values
+	Migration_PHASE_REVERTING Migration_Phase = 7 // an operator has asked for the old values
+)
+
+// Enum value maps for Migration_Phase.
+var (
+	Migration_Phase_name = map[int32]string{
+		0: "PHASE_DONE",
+		1: "PHASE_CHECKING",
+		2: "PHASE_WAITING",
+		3: "PHASE_SENDING",
+		4: "PHASE_COMPARING",
+		5: "PHASE_REVIEWING",
+		6: "PHASE_RELEASING",
+		7: "PHASE_REVERTING",
+	}
+	Migration_Phase_value = map[string]int32{
+		"PHASE_DONE":      0,
+		"PHASE_CHECKING":  1,
+		"PHASE_WAITING":   2,
+		"PHASE_SENDING":   3,
+		"PHASE_COMPARING": 4,
+		"PHASE_REVIEWING": 5,
+		"PHASE_RELEASING": 6,
+		"PHASE_REVERTING": 7,
+	}
+)
+
+func (x Migration_Phase) Enum() *Migration_Phase {
+	p := new(Migration_Phase)
+	*p = x
+	return p
+}
+
+func (x Migration_Phase) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Migration_Phase) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_agent_v1_core_proto_enumTypes[0].Descriptor()
+}
+
+func (Migration_Phase) Type() protoreflect.EnumType {
+	return &file_entente_agent_v1_core_proto_enumTypes[0]
+}
+
+func (x Migration_Phase) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Migration_Phase.Descriptor instead.
+func (Migration_Phase) EnumDescriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4, 0}
+}
+
 // Identity is the agent-wide state.
 type Identity struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -147,13 +211,19 @@ type SystemState struct {
 	Past             *PastListing     `protobuf:"bytes,11,opt,name=past" json:"past,omitempty"`                                                      // unset if all records from before the cursor's start have been listed
 	Existing         *ExistingRecords `protobuf:"bytes,30,opt,name=existing" json:"existing,omitempty"`
 	// The earliest time after which a listing must have started for the rows that wait for it; 0 if none waits.
-	AwaitedMillis      int64 `protobuf:"varint,31,opt,name=awaited_millis,json=awaitedMillis" json:"awaited_millis,omitempty"`
-	CommandsMillis     int64 `protobuf:"varint,50,opt,name=commands_millis,json=commandsMillis" json:"commands_millis,omitempty"`               // since when notes are taken for commands; 0 if they are not
-	DoubtedMillis      int64 `protobuf:"varint,45,opt,name=doubted_millis,json=doubtedMillis" json:"doubted_millis,omitempty"`                  // since when the table's ids may name other rows than its links; 0 once all rows have been read again
-	DoubtCheckedMillis int64 `protobuf:"varint,46,opt,name=doubt_checked_millis,json=doubtCheckedMillis" json:"doubt_checked_millis,omitempty"` // when that was last checked
-	HasKeyChanges      bool  `protobuf:"varint,47,opt,name=has_key_changes,json=hasKeyChanges" json:"has_key_changes,omitempty"`                // a row of its record type has got another primary key
-	HasFormerRows      bool  `protobuf:"varint,51,opt,name=has_former_rows,json=hasFormerRows" json:"has_former_rows,omitempty"`                // a row was read that an earlier sync had linked
-	SeeksOriginals     bool  `protobuf:"varint,52,opt,name=seeks_originals,json=seeksOriginals" json:"seeks_originals,omitempty"`               // another system has copies whose links were lost, and no sweep has looked for their originals here
+	AwaitedMillis      int64        `protobuf:"varint,31,opt,name=awaited_millis,json=awaitedMillis" json:"awaited_millis,omitempty"`
+	CommandsMillis     int64        `protobuf:"varint,50,opt,name=commands_millis,json=commandsMillis" json:"commands_millis,omitempty"`               // since when notes are taken for commands; 0 if they are not
+	DoubtedMillis      int64        `protobuf:"varint,45,opt,name=doubted_millis,json=doubtedMillis" json:"doubted_millis,omitempty"`                  // since when the table's ids may name other rows than its links; 0 once all rows have been read again
+	DoubtCheckedMillis int64        `protobuf:"varint,46,opt,name=doubt_checked_millis,json=doubtCheckedMillis" json:"doubt_checked_millis,omitempty"` // when that was last checked
+	HasKeyChanges      bool         `protobuf:"varint,47,opt,name=has_key_changes,json=hasKeyChanges" json:"has_key_changes,omitempty"`                // a row of its record type has got another primary key
+	HasFormerRows      bool         `protobuf:"varint,51,opt,name=has_former_rows,json=hasFormerRows" json:"has_former_rows,omitempty"`                // a row was read that an earlier sync had linked
+	SeeksOriginals     bool         `protobuf:"varint,52,opt,name=seeks_originals,json=seeksOriginals" json:"seeks_originals,omitempty"`               // another system has copies whose links were lost, and no sweep has looked for their originals here
+	Schema             *TableSchema `protobuf:"bytes,53,opt,name=schema" json:"schema,omitempty"`                                                      // unset unless the system is a table of a database
+	// When the first page of the current listing was requested; 0 between two listings.
+	ListingBeganMillis int64 `protobuf:"varint,55,opt,name=listing_began_millis,json=listingBeganMillis" json:"listing_began_millis,omitempty"`
+	// Each edit from before this time was captured, or has its time in the shadow; 0 if that is unknown.
+	DatedMillis int64 `protobuf:"varint,56,opt,name=dated_millis,json=datedMillis" json:"dated_millis,omitempty"`
+	HasUndated  bool  `protobuf:"varint,57,opt,name=has_undated,json=hasUndated" json:"has_undated,omitempty"` // a listed record was queued without noting the times of its edits
 	// These four are only for tables.
 	Restore        *RestoreCheck `protobuf:"bytes,60,opt,name=restore" json:"restore,omitempty"`                                      // unset unless the table has just gone back in time
 	Generation     uint64        `protobuf:"varint,13,opt,name=generation" json:"generation,omitempty"`                               // of the store, once the links are restored for it
@@ -361,6 +431,34 @@ func (x *SystemState) GetSeeksOriginals() bool {
 	return false
 }
 
+func (x *SystemState) GetSchema() *TableSchema {
+	if x != nil {
+		return x.Schema
+	}
+	return nil
+}
+
+func (x *SystemState) GetListingBeganMillis() int64 {
+	if x != nil {
+		return x.ListingBeganMillis
+	}
+	return 0
+}
+
+func (x *SystemState) GetDatedMillis() int64 {
+	if x != nil {
+		return x.DatedMillis
+	}
+	return 0
+}
+
+func (x *SystemState) GetHasUndated() bool {
+	if x != nil {
+		return x.HasUndated
+	}
+	return false
+}
+
 func (x *SystemState) GetRestore() *RestoreCheck {
 	if x != nil {
 		return x.Restore
@@ -389,6 +487,317 @@ func (x *SystemState) GetRecoveryMillis() int64 {
 	return 0
 }
 
+// TableSchema has the column types that the agent knows, and the migrations that it has noticed; see package migration.
+type TableSchema struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Digest        string                 `protobuf:"bytes,1,opt,name=digest" json:"digest,omitempty"`    // connectors.Columns.Digest
+	Binding       uint32                 `protobuf:"varint,2,opt,name=binding" json:"binding,omitempty"` // revision of the binding with which the columns were found
+	Columns       []*KnownColumn         `protobuf:"bytes,3,rep,name=columns" json:"columns,omitempty"`
+	Migrations    []*Migration           `protobuf:"bytes,4,rep,name=migrations" json:"migrations,omitempty"` // the latest of each field, also if it is done
+	Requeuing     bool                   `protobuf:"varint,5,opt,name=requeuing" json:"requeuing,omitempty"`  // the rows that wait for a migration are being queued
+	After         []byte                 `protobuf:"bytes,6,opt,name=after" json:"after,omitempty"`           // the hold after which that continues
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableSchema) Reset() {
+	*x = TableSchema{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableSchema) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableSchema) ProtoMessage() {}
+
+func (x *TableSchema) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableSchema.ProtoReflect.Descriptor instead.
+func (*TableSchema) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *TableSchema) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *TableSchema) GetBinding() uint32 {
+	if x != nil {
+		return x.Binding
+	}
+	return 0
+}
+
+func (x *TableSchema) GetColumns() []*KnownColumn {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *TableSchema) GetMigrations() []*Migration {
+	if x != nil {
+		return x.Migrations
+	}
+	return nil
+}
+
+func (x *TableSchema) GetRequeuing() bool {
+	if x != nil {
+		return x.Requeuing
+	}
+	return false
+}
+
+func (x *TableSchema) GetAfter() []byte {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+// KnownColumn is the type of the column of one field.
+type KnownColumn struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Field         string                 `protobuf:"bytes,1,opt,name=field" json:"field,omitempty"`
+	Type          uint32                 `protobuf:"fixed32,2,opt,name=type" json:"type,omitempty"`     // checksum of the type's name and serial
+	Class         uint32                 `protobuf:"varint,3,opt,name=class" json:"class,omitempty"`    // a connectors.ColumnClass
+	Missing       string                 `protobuf:"bytes,4,opt,name=missing" json:"missing,omitempty"` // the column's name, while the table lacks it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KnownColumn) Reset() {
+	*x = KnownColumn{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KnownColumn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KnownColumn) ProtoMessage() {}
+
+func (x *KnownColumn) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KnownColumn.ProtoReflect.Descriptor instead.
+func (*KnownColumn) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *KnownColumn) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *KnownColumn) GetType() uint32 {
+	if x != nil {
+		return x.Type
+	}
+	return 0
+}
+
+func (x *KnownColumn) GetClass() uint32 {
+	if x != nil {
+		return x.Class
+	}
+	return 0
+}
+
+func (x *KnownColumn) GetMissing() string {
+	if x != nil {
+		return x.Missing
+	}
+	return ""
+}
+
+// Migration is the state of one table in a migration of one column, or of its rows.
+type Migration struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Field         string                 `protobuf:"bytes,1,opt,name=field" json:"field,omitempty"` // empty for a migration of rows
+	Phase         Migration_Phase        `protobuf:"varint,2,opt,name=phase,enum=entente.agent.v1.Migration_Phase" json:"phase,omitempty"`
+	RoundMillis   int64                  `protobuf:"varint,3,opt,name=round_millis,json=roundMillis" json:"round_millis,omitempty"`       // when the present round began; 0 between rounds
+	Polled        bool                   `protobuf:"varint,4,opt,name=polled" json:"polled,omitempty"`                                    // the poll that ends the round has been requested
+	Rewritten     int64                  `protobuf:"varint,5,opt,name=rewritten" json:"rewritten,omitempty"`                              // rows of the round whose value has changed and was not blank
+	ClearedMillis int64                  `protobuf:"varint,6,opt,name=cleared_millis,json=clearedMillis" json:"cleared_millis,omitempty"` // when the last round ended that has found ordinary edits only
+	UntilMillis   int64                  `protobuf:"varint,7,opt,name=until_millis,json=untilMillis" json:"until_millis,omitempty"`       // after this time, no further round begins
+	Class         uint32                 `protobuf:"varint,8,opt,name=class" json:"class,omitempty"`                                      // the column's new connectors.ColumnClass
+	Converted     bool                   `protobuf:"varint,9,opt,name=converted" json:"converted,omitempty"`                              // the old type had another class, and the new one is not merely wider
+	LostPlaces    bool                   `protobuf:"varint,10,opt,name=lost_places,json=lostPlaces" json:"lost_places,omitempty"`         // the old type had fractions, and the new one has none
+	Irreversible  bool                   `protobuf:"varint,11,opt,name=irreversible" json:"irreversible,omitempty"`                       // an old value does not fit the new type
+	Agreed        bool                   `protobuf:"varint,12,opt,name=agreed" json:"agreed,omitempty"`                                   // a waiting value has become equal to the shared value
+	Paired        bool                   `protobuf:"varint,13,opt,name=paired" json:"paired,omitempty"`                                   // another system of the agent takes part in this migration of rows
+	Turn          uint64                 `protobuf:"varint,14,opt,name=turn" json:"turn,omitempty"`                                       // orders the waiting databases; 0 unless the phase is WAITING or SENDING
+	Answered      uint64                 `protobuf:"varint,15,opt,name=answered" json:"answered,omitempty"`                               // this database has sent its values for the turns up to this one
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Migration) Reset() {
+	*x = Migration{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Migration) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Migration) ProtoMessage() {}
+
+func (x *Migration) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Migration.ProtoReflect.Descriptor instead.
+func (*Migration) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Migration) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *Migration) GetPhase() Migration_Phase {
+	if x != nil {
+		return x.Phase
+	}
+	return Migration_PHASE_DONE
+}
+
+func (x *Migration) GetRoundMillis() int64 {
+	if x != nil {
+		return x.RoundMillis
+	}
+	return 0
+}
+
+func (x *Migration) GetPolled() bool {
+	if x != nil {
+		return x.Polled
+	}
+	return false
+}
+
+func (x *Migration) GetRewritten() int64 {
+	if x != nil {
+		return x.Rewritten
+	}
+	return 0
+}
+
+func (x *Migration) GetClearedMillis() int64 {
+	if x != nil {
+		return x.ClearedMillis
+	}
+	return 0
+}
+
+func (x *Migration) GetUntilMillis() int64 {
+	if x != nil {
+		return x.UntilMillis
+	}
+	return 0
+}
+
+func (x *Migration) GetClass() uint32 {
+	if x != nil {
+		return x.Class
+	}
+	return 0
+}
+
+func (x *Migration) GetConverted() bool {
+	if x != nil {
+		return x.Converted
+	}
+	return false
+}
+
+func (x *Migration) GetLostPlaces() bool {
+	if x != nil {
+		return x.LostPlaces
+	}
+	return false
+}
+
+func (x *Migration) GetIrreversible() bool {
+	if x != nil {
+		return x.Irreversible
+	}
+	return false
+}
+
+func (x *Migration) GetAgreed() bool {
+	if x != nil {
+		return x.Agreed
+	}
+	return false
+}
+
+func (x *Migration) GetPaired() bool {
+	if x != nil {
+		return x.Paired
+	}
+	return false
+}
+
+func (x *Migration) GetTurn() uint64 {
+	if x != nil {
+		return x.Turn
+	}
+	return 0
+}
+
+func (x *Migration) GetAnswered() uint64 {
+	if x != nil {
+		return x.Answered
+	}
+	return 0
+}
+
 // RestoreCheck is the progress of the check of a table that has gone back in time.
 type RestoreCheck struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -410,7 +819,7 @@ type RestoreCheck struct {
 
 func (x *RestoreCheck) Reset() {
 	*x = RestoreCheck{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -422,7 +831,7 @@ func (x *RestoreCheck) String() string {
 func (*RestoreCheck) ProtoMessage() {}
 
 func (x *RestoreCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -435,7 +844,7 @@ func (x *RestoreCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreCheck.ProtoReflect.Descriptor instead.
 func (*RestoreCheck) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{2}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RestoreCheck) GetSinceMillis() int64 {
@@ -532,7 +941,7 @@ type TablePosition struct {
 
 func (x *TablePosition) Reset() {
 	*x = TablePosition{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -544,7 +953,7 @@ func (x *TablePosition) String() string {
 func (*TablePosition) ProtoMessage() {}
 
 func (x *TablePosition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -557,7 +966,7 @@ func (x *TablePosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TablePosition.ProtoReflect.Descriptor instead.
 func (*TablePosition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{3}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TablePosition) GetPact() []byte {
@@ -622,7 +1031,7 @@ type TableRecovery struct {
 
 func (x *TableRecovery) Reset() {
 	*x = TableRecovery{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +1043,7 @@ func (x *TableRecovery) String() string {
 func (*TableRecovery) ProtoMessage() {}
 
 func (x *TableRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +1056,7 @@ func (x *TableRecovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRecovery.ProtoReflect.Descriptor instead.
 func (*TableRecovery) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TableRecovery) GetGeneration() uint64 {
@@ -695,7 +1104,7 @@ type ExistingRecords struct {
 
 func (x *ExistingRecords) Reset() {
 	*x = ExistingRecords{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +1116,7 @@ func (x *ExistingRecords) String() string {
 func (*ExistingRecords) ProtoMessage() {}
 
 func (x *ExistingRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +1129,7 @@ func (x *ExistingRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRecords.ProtoReflect.Descriptor instead.
 func (*ExistingRecords) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ExistingRecords) GetPhase() string {
@@ -792,7 +1201,7 @@ type PastListing struct {
 
 func (x *PastListing) Reset() {
 	*x = PastListing{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -804,7 +1213,7 @@ func (x *PastListing) String() string {
 func (*PastListing) ProtoMessage() {}
 
 func (x *PastListing) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -817,7 +1226,7 @@ func (x *PastListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastListing.ProtoReflect.Descriptor instead.
 func (*PastListing) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PastListing) GetStartMillis() int64 {
@@ -860,7 +1269,7 @@ type WorkState struct {
 
 func (x *WorkState) Reset() {
 	*x = WorkState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +1281,7 @@ func (x *WorkState) String() string {
 func (*WorkState) ProtoMessage() {}
 
 func (x *WorkState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +1294,7 @@ func (x *WorkState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkState.ProtoReflect.Descriptor instead.
 func (*WorkState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WorkState) GetDueMillis() int64 {
@@ -969,7 +1378,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1390,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1403,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Tombstone) GetAtMillis() int64 {
@@ -1023,7 +1432,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1035,7 +1444,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1048,7 +1457,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Wait) GetSinceMillis() int64 {
@@ -1086,7 +1495,7 @@ type Holds struct {
 
 func (x *Holds) Reset() {
 	*x = Holds{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1507,7 @@ func (x *Holds) String() string {
 func (*Holds) ProtoMessage() {}
 
 func (x *Holds) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1520,7 @@ func (x *Holds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holds.ProtoReflect.Descriptor instead.
 func (*Holds) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Holds) GetOpen() []*Hold {
@@ -1167,7 +1576,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1179,7 +1588,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1192,7 +1601,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Decision) GetField() string {
@@ -1285,7 +1694,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1706,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1719,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Hold) GetField() string {
@@ -1449,7 +1858,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1870,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1883,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Refusal) GetGroup() string {
@@ -1547,7 +1956,7 @@ type RefusalGroup struct {
 
 func (x *RefusalGroup) Reset() {
 	*x = RefusalGroup{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1968,7 @@ func (x *RefusalGroup) String() string {
 func (*RefusalGroup) ProtoMessage() {}
 
 func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1981,7 @@ func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalGroup.ProtoReflect.Descriptor instead.
 func (*RefusalGroup) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RefusalGroup) GetName() string {
@@ -1623,7 +2032,7 @@ type CreateSearch struct {
 
 func (x *CreateSearch) Reset() {
 	*x = CreateSearch{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +2044,7 @@ func (x *CreateSearch) String() string {
 func (*CreateSearch) ProtoMessage() {}
 
 func (x *CreateSearch) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +2057,7 @@ func (x *CreateSearch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSearch.ProtoReflect.Descriptor instead.
 func (*CreateSearch) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateSearch) GetStage() uint32 {
@@ -1690,7 +2099,7 @@ type OpenConflict struct {
 
 func (x *OpenConflict) Reset() {
 	*x = OpenConflict{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1702,7 +2111,7 @@ func (x *OpenConflict) String() string {
 func (*OpenConflict) ProtoMessage() {}
 
 func (x *OpenConflict) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1715,7 +2124,7 @@ func (x *OpenConflict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenConflict.ProtoReflect.Descriptor instead.
 func (*OpenConflict) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *OpenConflict) GetLosingSite() string {
@@ -1742,7 +2151,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1754,7 +2163,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1767,7 +2176,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AlertCount) GetHolds() int64 {
@@ -1796,7 +2205,7 @@ type Brake struct {
 
 func (x *Brake) Reset() {
 	*x = Brake{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1808,7 +2217,7 @@ func (x *Brake) String() string {
 func (*Brake) ProtoMessage() {}
 
 func (x *Brake) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1821,7 +2230,7 @@ func (x *Brake) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Brake.ProtoReflect.Descriptor instead.
 func (*Brake) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Brake) GetEngaged() bool {
@@ -1899,7 +2308,7 @@ type LossSpan struct {
 
 func (x *LossSpan) Reset() {
 	*x = LossSpan{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1911,7 +2320,7 @@ func (x *LossSpan) String() string {
 func (*LossSpan) ProtoMessage() {}
 
 func (x *LossSpan) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +2333,7 @@ func (x *LossSpan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LossSpan.ProtoReflect.Descriptor instead.
 func (*LossSpan) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LossSpan) GetStartMillis() int64 {
@@ -1960,7 +2369,7 @@ type Guard struct {
 
 func (x *Guard) Reset() {
 	*x = Guard{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1972,7 +2381,7 @@ func (x *Guard) String() string {
 func (*Guard) ProtoMessage() {}
 
 func (x *Guard) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +2394,7 @@ func (x *Guard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guard.ProtoReflect.Descriptor instead.
 func (*Guard) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Guard) GetReading() bool {
@@ -2021,7 +2430,7 @@ type BackfillTimes struct {
 
 func (x *BackfillTimes) Reset() {
 	*x = BackfillTimes{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2442,7 @@ func (x *BackfillTimes) String() string {
 func (*BackfillTimes) ProtoMessage() {}
 
 func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2455,7 @@ func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillTimes.ProtoReflect.Descriptor instead.
 func (*BackfillTimes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BackfillTimes) GetConnectedMillis() int64 {
@@ -2083,7 +2492,7 @@ type DefendedEdit struct {
 
 func (x *DefendedEdit) Reset() {
 	*x = DefendedEdit{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2095,7 +2504,7 @@ func (x *DefendedEdit) String() string {
 func (*DefendedEdit) ProtoMessage() {}
 
 func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2108,7 +2517,7 @@ func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefendedEdit.ProtoReflect.Descriptor instead.
 func (*DefendedEdit) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DefendedEdit) GetOp() *OpID {
@@ -2151,7 +2560,7 @@ type Ancestor struct {
 
 func (x *Ancestor) Reset() {
 	*x = Ancestor{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2163,7 +2572,7 @@ func (x *Ancestor) String() string {
 func (*Ancestor) ProtoMessage() {}
 
 func (x *Ancestor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2176,7 +2585,7 @@ func (x *Ancestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ancestor.ProtoReflect.Descriptor instead.
 func (*Ancestor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Ancestor) GetOp() *OpID {
@@ -2215,7 +2624,7 @@ type FileSum struct {
 
 func (x *FileSum) Reset() {
 	*x = FileSum{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2227,7 +2636,7 @@ func (x *FileSum) String() string {
 func (*FileSum) ProtoMessage() {}
 
 func (x *FileSum) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2240,7 +2649,7 @@ func (x *FileSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSum.ProtoReflect.Descriptor instead.
 func (*FileSum) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FileSum) GetSha256() []byte {
@@ -2291,7 +2700,7 @@ type Recheck struct {
 
 func (x *Recheck) Reset() {
 	*x = Recheck{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2712,7 @@ func (x *Recheck) String() string {
 func (*Recheck) ProtoMessage() {}
 
 func (x *Recheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2725,7 @@ func (x *Recheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recheck.ProtoReflect.Descriptor instead.
 func (*Recheck) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Recheck) GetLastMillis() int64 {
@@ -2354,14 +2763,15 @@ type Pause struct {
 	UntilMillis   int64                  `protobuf:"varint,2,opt,name=until_millis,json=untilMillis" json:"until_millis,omitempty"` // 0 means until an operator resumes the system
 	By            string                 `protobuf:"bytes,3,opt,name=by" json:"by,omitempty"`
 	Reason        string                 `protobuf:"bytes,4,opt,name=reason" json:"reason,omitempty"`
-	Notice        string                 `protobuf:"bytes,5,opt,name=notice" json:"notice,omitempty"` // announced to the other sites, unless empty
+	Notice        string                 `protobuf:"bytes,5,opt,name=notice" json:"notice,omitempty"`         // announced to the other sites, unless empty
+	Migration     bool                   `protobuf:"varint,50,opt,name=migration" json:"migration,omitempty"` // the table is compared with the other databases when the pause ends
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2373,7 +2783,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2386,7 +2796,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2424,6 +2834,13 @@ func (x *Pause) GetNotice() string {
 	return ""
 }
 
+func (x *Pause) GetMigration() bool {
+	if x != nil {
+		return x.Migration
+	}
+	return false
+}
+
 // SyncLoop describes the latest of a series of quick reactions to the agent's writes of a field, or of a table's row.
 type SyncLoop struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -2442,7 +2859,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2871,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2884,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2544,7 +2961,7 @@ type AttestationState struct {
 
 func (x *AttestationState) Reset() {
 	*x = AttestationState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2556,7 +2973,7 @@ func (x *AttestationState) String() string {
 func (*AttestationState) ProtoMessage() {}
 
 func (x *AttestationState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2569,7 +2986,7 @@ func (x *AttestationState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttestationState.ProtoReflect.Descriptor instead.
 func (*AttestationState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AttestationState) GetDelivered() []uint64 {
@@ -2652,7 +3069,7 @@ type PartnerAttestation struct {
 
 func (x *PartnerAttestation) Reset() {
 	*x = PartnerAttestation{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2664,7 +3081,7 @@ func (x *PartnerAttestation) String() string {
 func (*PartnerAttestation) ProtoMessage() {}
 
 func (x *PartnerAttestation) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2677,7 +3094,7 @@ func (x *PartnerAttestation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerAttestation.ProtoReflect.Descriptor instead.
 func (*PartnerAttestation) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PartnerAttestation) GetMatchedMillis() int64 {
@@ -2747,7 +3164,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2759,7 +3176,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2772,7 +3189,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -2807,7 +3224,8 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"superseded\x18\a \x01(\x04R\n" +
 	"superseded\x12#\n" +
-	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\x84\t\n" +
+	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\xb1\n" +
+	"\n" +
 	"\vSystemState\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\fR\x06cursor\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12#\n" +
@@ -2834,13 +3252,60 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x14doubt_checked_millis\x18. \x01(\x03R\x12doubtCheckedMillis\x12&\n" +
 	"\x0fhas_key_changes\x18/ \x01(\bR\rhasKeyChanges\x12&\n" +
 	"\x0fhas_former_rows\x183 \x01(\bR\rhasFormerRows\x12'\n" +
-	"\x0fseeks_originals\x184 \x01(\bR\x0eseeksOriginals\x128\n" +
+	"\x0fseeks_originals\x184 \x01(\bR\x0eseeksOriginals\x125\n" +
+	"\x06schema\x185 \x01(\v2\x1d.entente.agent.v1.TableSchemaR\x06schema\x120\n" +
+	"\x14listing_began_millis\x187 \x01(\x03R\x12listingBeganMillis\x12!\n" +
+	"\fdated_millis\x188 \x01(\x03R\vdatedMillis\x12\x1f\n" +
+	"\vhas_undated\x189 \x01(\bR\n" +
+	"hasUndated\x128\n" +
 	"\arestore\x18< \x01(\v2\x1e.entente.agent.v1.RestoreCheckR\arestore\x12\x1e\n" +
 	"\n" +
 	"generation\x18\r \x01(\x04R\n" +
 	"generation\x12#\n" +
 	"\rimplies_links\x18\x0e \x01(\bR\fimpliesLinks\x12'\n" +
-	"\x0frecovery_millis\x18\x0f \x01(\x03R\x0erecoveryMillis\"\xce\x02\n" +
+	"\x0frecovery_millis\x18\x0f \x01(\x03R\x0erecoveryMillis\"\xe9\x01\n" +
+	"\vTableSchema\x12\x16\n" +
+	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x18\n" +
+	"\abinding\x18\x02 \x01(\rR\abinding\x127\n" +
+	"\acolumns\x18\x03 \x03(\v2\x1d.entente.agent.v1.KnownColumnR\acolumns\x12;\n" +
+	"\n" +
+	"migrations\x18\x04 \x03(\v2\x1b.entente.agent.v1.MigrationR\n" +
+	"migrations\x12\x1c\n" +
+	"\trequeuing\x18\x05 \x01(\bR\trequeuing\x12\x14\n" +
+	"\x05after\x18\x06 \x01(\fR\x05after\"g\n" +
+	"\vKnownColumn\x12\x14\n" +
+	"\x05field\x18\x01 \x01(\tR\x05field\x12\x12\n" +
+	"\x04type\x18\x02 \x01(\aR\x04type\x12\x14\n" +
+	"\x05class\x18\x03 \x01(\rR\x05class\x12\x18\n" +
+	"\amissing\x18\x04 \x01(\tR\amissing\"\xfe\x04\n" +
+	"\tMigration\x12\x14\n" +
+	"\x05field\x18\x01 \x01(\tR\x05field\x127\n" +
+	"\x05phase\x18\x02 \x01(\x0e2!.entente.agent.v1.Migration.PhaseR\x05phase\x12!\n" +
+	"\fround_millis\x18\x03 \x01(\x03R\vroundMillis\x12\x16\n" +
+	"\x06polled\x18\x04 \x01(\bR\x06polled\x12\x1c\n" +
+	"\trewritten\x18\x05 \x01(\x03R\trewritten\x12%\n" +
+	"\x0ecleared_millis\x18\x06 \x01(\x03R\rclearedMillis\x12!\n" +
+	"\funtil_millis\x18\a \x01(\x03R\vuntilMillis\x12\x14\n" +
+	"\x05class\x18\b \x01(\rR\x05class\x12\x1c\n" +
+	"\tconverted\x18\t \x01(\bR\tconverted\x12\x1f\n" +
+	"\vlost_places\x18\n" +
+	" \x01(\bR\n" +
+	"lostPlaces\x12\"\n" +
+	"\firreversible\x18\v \x01(\bR\firreversible\x12\x16\n" +
+	"\x06agreed\x18\f \x01(\bR\x06agreed\x12\x16\n" +
+	"\x06paired\x18\r \x01(\bR\x06paired\x12\x12\n" +
+	"\x04turn\x18\x0e \x01(\x04R\x04turn\x12\x1a\n" +
+	"\banswered\x18\x0f \x01(\x04R\banswered\"\xa5\x01\n" +
+	"\x05Phase\x12\x0e\n" +
+	"\n" +
+	"PHASE_DONE\x10\x00\x12\x12\n" +
+	"\x0ePHASE_CHECKING\x10\x01\x12\x11\n" +
+	"\rPHASE_WAITING\x10\x02\x12\x11\n" +
+	"\rPHASE_SENDING\x10\x03\x12\x13\n" +
+	"\x0fPHASE_COMPARING\x10\x04\x12\x13\n" +
+	"\x0fPHASE_REVIEWING\x10\x05\x12\x13\n" +
+	"\x0fPHASE_RELEASING\x10\x06\x12\x13\n" +
+	"\x0fPHASE_REVERTING\x10\a\"\xce\x02\n" +
 	"\fRestoreCheck\x12!\n" +
 	"\fsince_millis\x18\x01 \x01(\x03R\vsinceMillis\x12&\n" +
 	"\x0ffirst_lost_mark\x18\n" +
@@ -3008,13 +3473,14 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"lastMillis\x12\x16\n" +
 	"\x06recent\x18\x02 \x03(\tR\x06recent\x12\x12\n" +
 	"\x04turn\x18\x03 \x01(\x04R\x04turn\x12\x14\n" +
-	"\x05after\x18\x04 \x01(\tR\x05after\"\x8d\x01\n" +
+	"\x05after\x18\x04 \x01(\tR\x05after\"\xab\x01\n" +
 	"\x05Pause\x12!\n" +
 	"\fsince_millis\x18\x01 \x01(\x03R\vsinceMillis\x12!\n" +
 	"\funtil_millis\x18\x02 \x01(\x03R\vuntilMillis\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06notice\x18\x05 \x01(\tR\x06notice\"\x83\x02\n" +
+	"\x06notice\x18\x05 \x01(\tR\x06notice\x12\x1c\n" +
+	"\tmigration\x182 \x01(\bR\tmigration\"\x83\x02\n" +
 	"\bSyncLoop\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x04R\x05count\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\x06R\awritten\x12\x1f\n" +
@@ -3061,70 +3527,79 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_entente_agent_v1_core_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_entente_agent_v1_core_proto_goTypes = []any{
-	(*Identity)(nil),           // 0: entente.agent.v1.Identity
-	(*SystemState)(nil),        // 1: entente.agent.v1.SystemState
-	(*RestoreCheck)(nil),       // 2: entente.agent.v1.RestoreCheck
-	(*TablePosition)(nil),      // 3: entente.agent.v1.TablePosition
-	(*TableRecovery)(nil),      // 4: entente.agent.v1.TableRecovery
-	(*ExistingRecords)(nil),    // 5: entente.agent.v1.ExistingRecords
-	(*PastListing)(nil),        // 6: entente.agent.v1.PastListing
-	(*WorkState)(nil),          // 7: entente.agent.v1.WorkState
-	(*Tombstone)(nil),          // 8: entente.agent.v1.Tombstone
-	(*Wait)(nil),               // 9: entente.agent.v1.Wait
-	(*Holds)(nil),              // 10: entente.agent.v1.Holds
-	(*Decision)(nil),           // 11: entente.agent.v1.Decision
-	(*Hold)(nil),               // 12: entente.agent.v1.Hold
-	(*Refusal)(nil),            // 13: entente.agent.v1.Refusal
-	(*RefusalGroup)(nil),       // 14: entente.agent.v1.RefusalGroup
-	(*CreateSearch)(nil),       // 15: entente.agent.v1.CreateSearch
-	(*OpenConflict)(nil),       // 16: entente.agent.v1.OpenConflict
-	(*AlertCount)(nil),         // 17: entente.agent.v1.AlertCount
-	(*Brake)(nil),              // 18: entente.agent.v1.Brake
-	(*LossSpan)(nil),           // 19: entente.agent.v1.LossSpan
-	(*Guard)(nil),              // 20: entente.agent.v1.Guard
-	(*BackfillTimes)(nil),      // 21: entente.agent.v1.BackfillTimes
-	(*DefendedEdit)(nil),       // 22: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),           // 23: entente.agent.v1.Ancestor
-	(*FileSum)(nil),            // 24: entente.agent.v1.FileSum
-	(*Recheck)(nil),            // 25: entente.agent.v1.Recheck
-	(*Pause)(nil),              // 26: entente.agent.v1.Pause
-	(*SyncLoop)(nil),           // 27: entente.agent.v1.SyncLoop
-	(*AttestationState)(nil),   // 28: entente.agent.v1.AttestationState
-	(*PartnerAttestation)(nil), // 29: entente.agent.v1.PartnerAttestation
-	(*LostOp)(nil),             // 30: entente.agent.v1.LostOp
-	(*Position)(nil),           // 31: entente.agent.v1.Position
-	(*OpID)(nil),               // 32: entente.agent.v1.OpID
-	(*Base)(nil),               // 33: entente.agent.v1.Base
+	(Migration_Phase)(0),       // 0: entente.agent.v1.Migration.Phase
+	(*Identity)(nil),           // 1: entente.agent.v1.Identity
+	(*SystemState)(nil),        // 2: entente.agent.v1.SystemState
+	(*TableSchema)(nil),        // 3: entente.agent.v1.TableSchema
+	(*KnownColumn)(nil),        // 4: entente.agent.v1.KnownColumn
+	(*Migration)(nil),          // 5: entente.agent.v1.Migration
+	(*RestoreCheck)(nil),       // 6: entente.agent.v1.RestoreCheck
+	(*TablePosition)(nil),      // 7: entente.agent.v1.TablePosition
+	(*TableRecovery)(nil),      // 8: entente.agent.v1.TableRecovery
+	(*ExistingRecords)(nil),    // 9: entente.agent.v1.ExistingRecords
+	(*PastListing)(nil),        // 10: entente.agent.v1.PastListing
+	(*WorkState)(nil),          // 11: entente.agent.v1.WorkState
+	(*Tombstone)(nil),          // 12: entente.agent.v1.Tombstone
+	(*Wait)(nil),               // 13: entente.agent.v1.Wait
+	(*Holds)(nil),              // 14: entente.agent.v1.Holds
+	(*Decision)(nil),           // 15: entente.agent.v1.Decision
+	(*Hold)(nil),               // 16: entente.agent.v1.Hold
+	(*Refusal)(nil),            // 17: entente.agent.v1.Refusal
+	(*RefusalGroup)(nil),       // 18: entente.agent.v1.RefusalGroup
+	(*CreateSearch)(nil),       // 19: entente.agent.v1.CreateSearch
+	(*OpenConflict)(nil),       // 20: entente.agent.v1.OpenConflict
+	(*AlertCount)(nil),         // 21: entente.agent.v1.AlertCount
+	(*Brake)(nil),              // 22: entente.agent.v1.Brake
+	(*LossSpan)(nil),           // 23: entente.agent.v1.LossSpan
+	(*Guard)(nil),              // 24: entente.agent.v1.Guard
+	(*BackfillTimes)(nil),      // 25: entente.agent.v1.BackfillTimes
+	(*DefendedEdit)(nil),       // 26: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),           // 27: entente.agent.v1.Ancestor
+	(*FileSum)(nil),            // 28: entente.agent.v1.FileSum
+	(*Recheck)(nil),            // 29: entente.agent.v1.Recheck
+	(*Pause)(nil),              // 30: entente.agent.v1.Pause
+	(*SyncLoop)(nil),           // 31: entente.agent.v1.SyncLoop
+	(*AttestationState)(nil),   // 32: entente.agent.v1.AttestationState
+	(*PartnerAttestation)(nil), // 33: entente.agent.v1.PartnerAttestation
+	(*LostOp)(nil),             // 34: entente.agent.v1.LostOp
+	(*Position)(nil),           // 35: entente.agent.v1.Position
+	(*OpID)(nil),               // 36: entente.agent.v1.OpID
+	(*Base)(nil),               // 37: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
-	14, // 0: entente.agent.v1.SystemState.groups:type_name -> entente.agent.v1.RefusalGroup
-	25, // 1: entente.agent.v1.SystemState.recheck:type_name -> entente.agent.v1.Recheck
-	6,  // 2: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
-	5,  // 3: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
-	2,  // 4: entente.agent.v1.SystemState.restore:type_name -> entente.agent.v1.RestoreCheck
-	31, // 5: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
-	3,  // 6: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
-	12, // 7: entente.agent.v1.Holds.open:type_name -> entente.agent.v1.Hold
-	11, // 8: entente.agent.v1.Holds.decisions:type_name -> entente.agent.v1.Decision
-	15, // 9: entente.agent.v1.Holds.search:type_name -> entente.agent.v1.CreateSearch
-	32, // 10: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
-	32, // 11: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
-	13, // 12: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	20, // 13: entente.agent.v1.Brake.guard:type_name -> entente.agent.v1.Guard
-	19, // 14: entente.agent.v1.Brake.spans:type_name -> entente.agent.v1.LossSpan
-	32, // 15: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	33, // 16: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	23, // 17: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	32, // 18: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	31, // 19: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	32, // 20: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	18, // 0: entente.agent.v1.SystemState.groups:type_name -> entente.agent.v1.RefusalGroup
+	29, // 1: entente.agent.v1.SystemState.recheck:type_name -> entente.agent.v1.Recheck
+	10, // 2: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
+	9,  // 3: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
+	3,  // 4: entente.agent.v1.SystemState.schema:type_name -> entente.agent.v1.TableSchema
+	6,  // 5: entente.agent.v1.SystemState.restore:type_name -> entente.agent.v1.RestoreCheck
+	4,  // 6: entente.agent.v1.TableSchema.columns:type_name -> entente.agent.v1.KnownColumn
+	5,  // 7: entente.agent.v1.TableSchema.migrations:type_name -> entente.agent.v1.Migration
+	0,  // 8: entente.agent.v1.Migration.phase:type_name -> entente.agent.v1.Migration.Phase
+	35, // 9: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
+	7,  // 10: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
+	16, // 11: entente.agent.v1.Holds.open:type_name -> entente.agent.v1.Hold
+	15, // 12: entente.agent.v1.Holds.decisions:type_name -> entente.agent.v1.Decision
+	19, // 13: entente.agent.v1.Holds.search:type_name -> entente.agent.v1.CreateSearch
+	36, // 14: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
+	36, // 15: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	17, // 16: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
+	24, // 17: entente.agent.v1.Brake.guard:type_name -> entente.agent.v1.Guard
+	23, // 18: entente.agent.v1.Brake.spans:type_name -> entente.agent.v1.LossSpan
+	36, // 19: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	37, // 20: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	27, // 21: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	36, // 22: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	35, // 23: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	36, // 24: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -3138,13 +3613,14 @@ func file_entente_agent_v1_core_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   31,
+			NumEnums:      1,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_entente_agent_v1_core_proto_goTypes,
 		DependencyIndexes: file_entente_agent_v1_core_proto_depIdxs,
+		EnumInfos:         file_entente_agent_v1_core_proto_enumTypes,
 		MessageInfos:      file_entente_agent_v1_core_proto_msgTypes,
 	}.Build()
 	File_entente_agent_v1_core_proto = out.File
