@@ -51,6 +51,9 @@ func noteKeyChange(t *txn.Txn, system string, old connectors.Key, row *connector
 	if life, err := t.Life(rc.Pact, rc.Shadow.ID); err != nil || plan.IsValidDelete(&life) {
 		return err
 	}
+	if doubted, err := mayBeAnotherRow(t, system, rc.Shadow.ID); err != nil || doubted {
+		return err
+	}
 	rc.Rec = row
 	natural, ok := localNaturalKey(t, rc)
 	if !ok {
@@ -64,6 +67,34 @@ func noteKeyChange(t *txn.Txn, system string, old connectors.Key, row *connector
 		return err
 	}
 	return indexKeyChange(t, plan.RegisterKey(rc.Pact, rc.Shadow.ID, crdt.AbsenceField(t.Config.Site, system)))
+}
+
+// mayBeAnotherRow reports whether the row of the record id may be a new row that has got the same key in a truncated or replaced
+// table. The change of its key then says nothing about the record.
+func mayBeAnotherRow(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
+	st, err := waits.LoadSystemState(t.Tx, system)
+	if err != nil || st.Restore.GetReplaced() && !st.Restore.Compared {
+		return err == nil, err
+	}
+	for _, f := range t.BindingOf(system).Fields() {
+		if h, _, err := waits.LoadHold(t, system, id, f); err != nil || h.Code == model.BrakeRestored.Code() {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// HasChangedKey reports whether the row of the record id is gone from a system only because it has got another primary key there.
+func HasChangedKey(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
+	if st, err := waits.LoadSystemState(t.Tx, system); err != nil || !st.HasKeyChanges {
+		return false, err
+	}
+	r, err := t.DesiredRegister(plan.RegisterKey(t.PactOf(system), id, crdt.AbsenceField(t.Config.Site, system)))
+	if err != nil {
+		return false, err
+	}
+	_, changed := model.ParseKeyChange(t.Open(&r.Op))
+	return changed, nil
 }
 
 // indexKeyChange indexes the absence register of key if it has a change of the key.

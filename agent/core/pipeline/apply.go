@@ -103,10 +103,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.Decide:
 		return waits.Decide(t, system, a.Record, a.Decision)
 	case plan.CountChange:
-		if a.Brake == model.BrakeDeleteOut {
-			return waits.CountDelete(t, system, id, r.arrivedMillis)
-		}
-		return waits.CountForBrake(t, system, a.Brake)
+		return countChange(r, a.Brake, id)
 	case plan.NoteMigrated:
 		return waits.NoteMigrated(t, system, a)
 	case plan.Wait:
@@ -416,4 +413,15 @@ func forgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
 		return err
 	}
 	return links.ForgetUnlinked(t, system, key)
+}
+
+// countChange counts a change of the record id toward a brake.
+func countChange(r *run, kind model.BrakeKind, id crdt.RecordID) error {
+	switch {
+	case kind != model.BrakeDeleteOut:
+		return waits.CountForBrake(r.t, r.System, kind)
+	case r.keyChanged:
+		return nil
+	}
+	return waits.CountDelete(r.t, r.System, id, r.arrivedMillis)
 }

@@ -234,6 +234,9 @@ func loadCapture(r *run, confirmed *stages.Confirmed, existing bool) *stages.Cap
 	if confirmed.Mode == stages.Deleted {
 		r.arrivedMillis = plan.Existence(r.Shadow).AtMillis
 		r.Allowed.DeleteOut = get(waits.DeleteAllowance(r.t, r.System, r.arrivedMillis))(r)
+		if r.keyChanged = r.Config.GuardsDeletes(r.System) && get(links.HasChangedKey(r.t, r.System, r.ID))(r); r.keyChanged {
+			r.Allowed.DeleteOut = max(r.Allowed.DeleteOut, 1)
+		}
 	} else if len(r.Sys.Binding.Collections()) > 0 {
 		r.Allowed.DeleteOut = r.allowance(model.BrakeDeleteOut)
 	}

@@ -70,6 +70,8 @@ type run struct {
 
 	// arrivedMillis is since when the table has had a row that is now deleted. Capture replaces that time in the shadow.
 	arrivedMillis int64
+	// keyChanged is true if that row has only got another primary key, so that its table has not lost it.
+	keyChanged bool
 
 	// held is true if a stage has asked for a fact that was not loaded. Its actions were discarded, and the record is held.
 	held bool

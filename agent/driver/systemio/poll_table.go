@@ -173,14 +173,19 @@ func (l *Poller) screenPage(ctx context.Context, p *progress, page *connectors.P
 	if l.config.Shadows == nil {
 		return nil
 	}
-	deleted := 0
+	deleted, changed := 0, 0
 	for _, item := range page.Items {
-		if item.Deleted != nil {
+		switch {
+		case item.Deleted == nil:
+			changed++
+		case item.Deleted.Successor == nil:
 			deleted++
+		default: // the row has only got another key, under which it is listed too
+			changed--
 		}
 	}
 	many := deleted >= minBulkDeletes && l.config.Shadows.GuardsDeletes()
-	seen := bulk{deletes: p.sampled.deletes || many, changes: p.sampled.changes || len(page.Items)-deleted >= minBulkChanges && l.config.Shadows.GuardsEdits()}
+	seen := bulk{deletes: p.sampled.deletes || many, changes: p.sampled.changes || changed >= minBulkChanges && l.config.Shadows.GuardsEdits()}
 	if seen != p.sampled {
 		s, err := sampleAndCount(ctx, l)
 		if err != nil {
