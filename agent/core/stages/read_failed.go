@@ -28,6 +28,10 @@ const maxEndedReads = 300
 // retries take about a minute.
 const maxQuietReads = 6
 
+// maxReloadReads is how often a read may miss a row of a table that is being reloaded, before the row is held. The reads take about
+// a minute.
+const maxReloadReads = 6
+
 // ReadFailed retries or holds a record whose read has failed. It is not called for a missing record that a listing has reported
 // as deleted.
 func ReadFailed(p *CallInput, e *event.ReadFailed) {
@@ -106,6 +110,9 @@ func handleMissing(p *CallInput, fault *model.Fault) {
 	case p.HoldCode(p.ID) == model.BrakeRestored.Code():
 		// The hold of a restored record stays, together with the operator's decision on it.
 		readAgain(p, p.Config.MaxRetryDelay())
+	case notFound && p.Call.Attempts < maxReloadReads && lifecycle.MayBeReloading(p.Planner):
+		// The search for absent rows is about to report the row as deleted, unless it comes back.
+		readAgain(p, 0)
 	case !holdAbsent(p, fault):
 		// The record is held, and is not read again.
 	case p.Call.Replacement != "":

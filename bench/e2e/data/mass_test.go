@@ -4,7 +4,6 @@ package data_test
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -162,8 +161,7 @@ func TestSwappedTableAsks(t *testing.T) {
 		if s.a.kind != sqlite {
 			return
 		}
-		older := filepath.Join(s.t.TempDir(), "older.db")
-		s.a.exec("VACUUM INTO '" + older + "'")
+		older := s.a.dump()
 		s.sync("work", "UPDATE items SET y = 2 WHERE id = 3;"+insertRows("items", 5, 1))
 		s.reject("an older file", "brake.restored", 2, func() { s.a.replace(older) })
 	})
