@@ -213,6 +213,10 @@ func TestRestoreFromDump(t *testing.T) {
 				INSERT INTO next SELECT * FROM posts; DROP TABLE posts; ALTER TABLE next RENAME TO posts; VACUUM`,
 		}[a.kind])
 		a.agent.Up()
+		if a.kind == sqlite { // its rebuild has replaced the table, which lacks a row
+			a.awaitBrakes("post restored 1")
+			a.entente("inbox", "resolve", "brake.restored", "approve")
+		}
 		awaitEqual(t, "routine work", tables, a, b)
 		a.awaitBrakes()
 	})
