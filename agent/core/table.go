@@ -102,9 +102,11 @@ func CompareSample(tx store.Tx, config *model.Config, nowMillis int64, system st
 		case err != nil || sh == nil || sh.State() != shadow.Synced:
 		case rollback.MayAffect(sh):
 			// A restore may explain a difference in this row. The check of that restore asks the operator about it, so it is not
-			// compared here.
-			if results[i].Err == nil {
-				s.Found++
+			// counted as edited. In a replaced table, the row still shows whether the keys were kept.
+			if rec := &results[i].Record; results[i].Err == nil {
+				if s.Found++; st.Restore.Replaced {
+					addMoved(&s, sh, rec, len(editedFields(t.BindingOf(system), sh, rec)) > 0)
+				}
 			}
 		case results[i].Err == nil:
 			err = addFound(t, &s, system, sh, &results[i].Record)
@@ -123,15 +125,8 @@ func CompareSample(tx store.Tx, config *model.Config, nowMillis int64, system st
 func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec *connectors.Record) error {
 	b := t.BindingOf(system)
 	edited := editedFields(b, sh, rec)
-	if s.Found++; sh.KeySpace != "" && sh.KeySpace != rec.KeySpace {
-		c := s.Moved[rec.KeySpace]
-		if len(edited) > 0 {
-			c.Different++
-		} else {
-			c.Same++
-		}
-		s.Moved[rec.KeySpace] = c
-	}
+	s.Found++
+	addMoved(s, sh, rec, len(edited) > 0)
 	// Under new rules a field may map to another column, so a difference from the shadow need not be an edit.
 	rulesChanged := func() bool { return sh.Binding != b.Revision() && sh.Rules != model.RuleDigests(b) }
 	if len(edited) == 0 || rulesChanged() {
@@ -160,6 +155,20 @@ func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec
 		s.Changed++
 	}
 	return nil
+}
+
+// addMoved counts a row if its key space has changed.
+func addMoved(s *model.Sample, sh *shadow.Record, rec *connectors.Record, edited bool) {
+	if sh.KeySpace == "" || sh.KeySpace == rec.KeySpace {
+		return
+	}
+	c := s.Moved[rec.KeySpace]
+	if edited {
+		c.Different++
+	} else {
+		c.Same++
+	}
+	s.Moved[rec.KeySpace] = c
 }
 
 // editedFields returns the fields that the binding sends and that differ from their shadows. A field does not count if its column
