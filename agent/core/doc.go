@@ -5,7 +5,7 @@
 // defines the terms, and docs/develop/sync-rules.md specifies the rules.
 //
 // Within agent, it may import store/..., effect, entries, erasure, event, feed, intents, lifecycle, links, migration, model,
-// operator, pipeline, plan, refs, reports, scan, stages, transfers, txn and waits.
+// operator, pipeline, plan, record, refs, reports, scan, stages, transfers, txn and waits.
 //
 // Each term is defined once: in docs/glossary.md if several packages use it, and otherwise in the comment of its package or type.
 //

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -102,9 +103,11 @@ func CompareSample(tx store.Tx, config *model.Config, nowMillis int64, system st
 		case err != nil || sh == nil || sh.State() != shadow.Synced:
 		case rollback.MayAffect(sh):
 			// A restore may explain a difference in this row. The check of that restore asks the operator about it, so it is not
-			// compared here.
-			if results[i].Err == nil {
-				s.Found++
+			// counted as edited. In a replaced table, the row still shows whether the keys were kept.
+			if rec := &results[i].Record; results[i].Err == nil {
+				if s.Found++; st.Restore.Replaced {
+					addMoved(&s, sh, rec, len(editedFields(t.BindingOf(system), st.Schema, sh, rec)) > 0)
+				}
 			}
 		case results[i].Err == nil:
 			err = addFound(t, &s, system, sh, &results[i].Record)
@@ -126,16 +129,9 @@ func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec
 	if err != nil {
 		return err
 	}
-	edited := slices.DeleteFunc(editedFields(b, sh, rec), func(f crdt.Field) bool { return model.IsRetyped(st.Schema, b, rec, f) })
-	if s.Found++; sh.KeySpace != "" && sh.KeySpace != rec.KeySpace {
-		c := s.Moved[rec.KeySpace]
-		if len(edited) > 0 {
-			c.Different++
-		} else {
-			c.Same++
-		}
-		s.Moved[rec.KeySpace] = c
-	}
+	edited := editedFields(b, st.Schema, sh, rec)
+	s.Found++
+	addMoved(s, sh, rec, len(edited) > 0)
 	// Under new rules a field may map to another column, so a difference from the shadow need not be an edit.
 	rulesChanged := func() bool { return sh.Binding != b.Revision() && sh.Rules != model.RuleDigests(b) }
 	if len(edited) == 0 || rulesChanged() {
@@ -166,15 +162,29 @@ func addFound(t *txn.Txn, s *model.Sample, system string, sh *shadow.Record, rec
 	return nil
 }
 
+// addMoved counts a row if its key space has changed.
+func addMoved(s *model.Sample, sh *shadow.Record, rec *connectors.Record, edited bool) {
+	if sh.KeySpace == "" || sh.KeySpace == rec.KeySpace {
+		return
+	}
+	c := s.Moved[rec.KeySpace]
+	if edited {
+		c.Different++
+	} else {
+		c.Same++
+	}
+	s.Moved[rec.KeySpace] = c
+}
+
 // editedFields returns the fields that the binding sends and that differ from their shadows. A field does not count if its column
-// was dropped and added again.
-func editedFields(b model.Binding, sh *shadow.Record, rec *connectors.Record) []crdt.Field {
+// was dropped and added again, or if a migration explains the difference.
+func editedFields(b model.Binding, schema *agentv1.TableSchema, sh *shadow.Record, rec *connectors.Record) []crdt.Field {
 	// A table's columns are numbered in the order in which they were added. A number above the shadow's is a newer column.
 	recreated := func(local string) bool { return sh.FieldSerial != 0 && rec.FieldSerials[local] > sh.FieldSerial }
 	return lists.Filter(b.Fields(), func(f crdt.Field) bool {
 		old, locals := sh.Field(f).Observed, b.Locals(f)
 		differs := func() bool { return old != "" && model.HasAll(rec.Fields, locals) && !old.Matches(rec.Fields, locals) }
-		return b.Sends(f) && differs() && !slices.ContainsFunc(locals, recreated)
+		return b.Sends(f) && differs() && !slices.ContainsFunc(locals, recreated) && !model.IsRetyped(schema, b, rec, f)
 	})
 }
 

@@ -327,7 +327,7 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 			cursor = nil
 		}
 	}
-	if err := l.awaitAlter(ctx, p, &page); err != nil {
+	if err := awaitAlter(ctx, l, p, &page); err != nil {
 		return err
 	}
 	if err := l.screenPage(ctx, p, &page); err != nil {

@@ -23,7 +23,7 @@ const (
 )
 
 // awaitAlter removes the records from a page if they may belong to a migration that has changed the table's columns since.
-func (l *Poller) awaitAlter(ctx context.Context, p *progress, page *connectors.Page) error {
+func awaitAlter(ctx context.Context, l *Poller, p *progress, page *connectors.Page) error {
 	describer, ok := l.config.Connector.(connectors.Discoverer)
 	// Only the first page of a run of pages is checked. The others follow it with the same delay.
 	if !ok || l.config.Shadows == nil || p.more || len(page.Items) < minRewrittenRows {
@@ -33,7 +33,7 @@ func (l *Poller) awaitAlter(ctx context.Context, p *progress, page *connectors.P
 	if i < 0 {
 		return nil
 	}
-	if rewritten, err := l.isColumnRewritten(ctx, p, page); err != nil || !rewritten || !retry.Sleep(ctx, alterWait) {
+	if rewritten, err := isColumnRewritten(ctx, l, p, page); err != nil || !rewritten || !retry.Sleep(ctx, alterWait) {
 		return err
 	}
 	if _, err := l.sample(ctx); err != nil { // it waits for an ALTER that has locked the table
@@ -53,7 +53,7 @@ func (l *Poller) awaitAlter(ctx context.Context, p *progress, page *connectors.P
 }
 
 // isColumnRewritten reports whether one column has changed in most rows of the table.
-func (l *Poller) isColumnRewritten(ctx context.Context, p *progress, page *connectors.Page) (bool, error) {
+func isColumnRewritten(ctx context.Context, l *Poller, p *progress, page *connectors.Page) (bool, error) {
 	if len(page.Items) < model.SampleSize {
 		rows, err := l.config.Shadows.CountActive()
 		if err != nil || 2*len(page.Items) <= rows {
