@@ -231,8 +231,8 @@ func (b *Binding) Manual() bool { return b.keys.Manual }
 // Record returns the record type of the pact that the binding syncs.
 func (b *Binding) Record() crdt.Type { return b.pact.Record }
 
-// HasPrimaryKey reports whether the records are rows that are matched by a primary key.
-func (b *Binding) HasPrimaryKey() bool { return b.pact.PrimaryKey }
+// HasPrimaryKey reports whether the records of b are rows that are matched by a primary key.
+func HasPrimaryKey(b *Binding) bool { return b.pact.PrimaryKey }
 
 // LinkOnly reports whether the agent must never create a record in the system.
 func (b *Binding) LinkOnly() bool { return b.linkOnly || b.readOnly }

@@ -195,7 +195,7 @@ func (pairs formerPairs) notes(hasPartner bool) []string {
 func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors.Record) {
 	out.Read++
 	// A row that is left out has no shadow. Its delete could not be sent, and the other table's edit of it would be a collision.
-	mustLoad := record.Updated.IsZero() || b.HasPrimaryKey() && len(out.Receives) > 0
+	mustLoad := record.Updated.IsZero() || binding.HasPrimaryKey(b) && len(out.Receives) > 0
 	out.Untimed = out.Untimed || mustLoad && !b.Manual() && len(out.Sends) > 0
 	mapped := b.Checks().PreviewRecord(record, nil)
 	if !mapped.Matches || mapped.Restricted || b.Manual() || len(out.Sends) == 0 {
