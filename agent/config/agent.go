@@ -61,8 +61,8 @@ type agentFile struct {
 	Hubs map[string]furtherHubFile `yaml:"hubs" doc:"further hubs, by a name of your choice; entente agent join adds them; see docs/operate/agent.md"`
 
 	Admin        string                    `yaml:"admin" doc:"path of the admin socket; default admin.sock in dir"`
-	JournalDays  int                       `yaml:"journal_days" doc:"days of edit history to keep for entente record trace; default 30"`
-	JournalBytes int64                     `yaml:"journal_bytes" doc:"size above which the oldest edit history is deleted early; default 1 GiB"`
+	JournalDays  int                       `yaml:"journal_days" doc:"days for which the history of records and their old values are kept, and so how far back an undo reaches; default 30"`
+	JournalBytes int64                     `yaml:"journal_bytes" doc:"size above which the oldest history and old values are deleted early; default 1 GiB"`
 	SpoolBytes   int64                     `yaml:"spool_bytes" doc:"disk space for attachments in transit; default 1 GiB"`
 	Metrics      string                    `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz and /readyz; default none"`
 	Webhooks     *webhooksFile             `yaml:"webhooks" doc:"listener for the webhooks of the connections; default none"`

@@ -366,10 +366,10 @@ func TestRecordThatNoSystemHasExpires(t *testing.T) {
 		w.runWithPurges()
 	}
 	w.must(acme.sys.Delete(a))
-	pass(9)
+	pass(32)
 	w.wantRecordsAtHub(2)
 	w.must(globex.sys.Delete(b))
-	pass(6)
+	pass(29)
 	w.wantRecordsAtHub(2)
 	pass(3)
 	w.wantErased(key, model.CopyDeleted, model.CopyDeleted)
@@ -416,7 +416,7 @@ func TestOrdinaryDeletesShareOnePurgeADay(t *testing.T) {
 			}
 			pass(3 * time.Hour)
 		}
-		pass(6 * 24 * time.Hour)
+		pass(29 * 24 * time.Hour)
 		w.wantRecordsAtHub(len(keys))
 		for range 9 {
 			pass(6 * time.Hour)

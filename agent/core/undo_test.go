@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -16,7 +17,7 @@ func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
 	globex.edit(b, "title", "wrong")
 	w.runUntilIdle()
 	current := acme.register(a, "title").Op
-	cmd := event.UndoCommand{NowMillis: acme.clock(), Pact: "ops", Record: before.Key.Record, Field: "title", Op: current.ID(), Value: acme.open(&before)}
+	cmd := event.UndoCommand{NowMillis: acme.clock(), Pact: "ops", Record: before.Key.Record, Field: "title", Op: current.ID(), Earlier: before.ID(), Value: acme.open(&before)}
 
 	old := cmd
 	old.Op = before.ID()
@@ -30,7 +31,7 @@ func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
 	}
 	life := cmd
 	life.Field, life.Op = crdt.FieldLifecycle, acme.register(a, crdt.FieldLifecycle).Op.ID()
-	if got := acme.runCommand(life); got.Refusal.Code != "conflict.not_restorable" {
+	if got := acme.runCommand(life); got.Refusal.Code != "undo.not_deletable" {
 		t.Errorf("a lifecycle: %+v", got)
 	}
 	if got := acme.runCommand(cmd); got.Refusal.Code != "" || got.Op.IsZero() {
@@ -86,5 +87,96 @@ func TestCounterDeltaIsUndoneOnce(t *testing.T) {
 			}
 			globex.wantStock(b, 10)
 		})
+	}
+}
+
+// undoEdit undoes the current version of a field at s, and brings back the version of earlier.
+func (s *site) undoEdit(key connectors.Key, earlier crdt.Op) {
+	s.w.t.Helper()
+	result := s.runCommand(event.UndoCommand{
+		NowMillis: s.clock(), Pact: "ops", Record: earlier.Key.Record, Field: earlier.Key.Field,
+		Op: s.currentOp(key, earlier.Key.Field), Earlier: earlier.ID(), Value: s.open(&earlier),
+	})
+	if result.Refusal.Code != "" {
+		s.w.t.Fatalf("undo: %+v", result)
+	}
+	s.w.runUntilIdle()
+}
+
+func (s *site) currentOp(key connectors.Key, f crdt.Field) crdt.OpID {
+	r := s.register(key, f)
+	return r.Op.ID()
+}
+
+// Both "open" and "waiting" mean open.
+func TestUndoRestoresTheStatusThatEachSystemHad(t *testing.T) {
+	t.Parallel()
+	for _, undoer := range []string{"own site", "partner"} {
+		t.Run(undoer, func(t *testing.T) {
+			w, acme, globex, a, b := newSharedTicket(t, nil)
+			acme.edit(a, "status", "waiting")
+			w.runUntilIdle()
+			earlier := acme.register(a, "status").Op
+			globex.edit(b, "status", "done")
+			w.runUntilIdle()
+			if undoer == "partner" {
+				globex.undoEdit(b, earlier)
+			} else {
+				acme.undoEdit(a, earlier)
+			}
+			acme.wantField(a, "status", "waiting")
+			globex.wantField(b, "status", "open")
+
+			// A user who chooses the same value again has restored nothing.
+			for _, status := range []string{"done", "open"} {
+				globex.edit(b, "status", status)
+				w.runUntilIdle()
+			}
+			acme.wantField(a, "status", "open")
+			if got := acme.allConflicts(); len(got) != 0 {
+				t.Errorf("conflicts: %+v", got)
+			}
+		})
+	}
+}
+
+func TestOnlyItsOwnSiteRestoresAFieldThatASystemOnlySends(t *testing.T) {
+	t.Parallel()
+	for undoer, want := range map[string]string{"own site": "printer", "partner": "wrong"} {
+		t.Run(undoer, func(t *testing.T) {
+			w, acme, globex, a, b := newSharedTicket(t, nil)
+			acme.setBinding(testBinding{sendOnly: []crdt.Field{"title"}})
+			earlier := acme.register(a, "title").Op
+			acme.edit(a, "title", "wrong")
+			w.runUntilIdle()
+			if undoer == "partner" {
+				globex.undoEdit(b, earlier)
+			} else {
+				acme.undoEdit(a, earlier)
+			}
+			acme.wantField(a, "title", want)
+			globex.wantField(b, "title", "printer")
+			acme.wantHoldCodes()
+		})
+	}
+}
+
+func TestRestoredConflictHasTheStatusThatWasEntered(t *testing.T) {
+	t.Parallel()
+	for restorer := range 2 {
+		w, acme, globex, a, b := newSharedTicket(t, nil)
+		acme.edit(a, "status", "waiting")
+		w.now += 5000
+		globex.edit(b, "status", "done")
+		acme.readAndPublish(a)
+		w.runUntilIdle()
+		acme.wantField(a, "status", "done")
+		s := w.sites[restorer]
+		if result := s.restore(&s.openConflicts()[0]); result.Refusal.Code != "" {
+			t.Fatalf("restore: %+v", result)
+		}
+		w.runUntilIdle()
+		acme.wantField(a, "status", "waiting")
+		globex.wantField(b, "status", "open")
 	}
 }

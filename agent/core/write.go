@@ -8,11 +8,13 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // handleWritten processes the result of a write.
@@ -28,6 +30,10 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 	}
 	if t.PactOf(system) == nil { // the binding was removed while the write was in flight
 		return loseResult(t, system, in)
+	}
+	if len(e.Deleted) > 0 { // no other copy of the row's unsynced columns exists
+		key := plan.RegisterKey(t.PactOf(system), in.Record, crdt.FieldLifecycle)
+		record.KeepLocals(t, system, key, in.Fields.Get(crdt.FieldLifecycle).Version.ID, shadow.ValuesOf(shadow.TupleFrom(e.Deleted)))
 	}
 	if err := pipeline.WriteEnded(t, &e, in); err != nil {
 		return err

@@ -188,7 +188,9 @@ func (v *inboxView) describeChoice(ref *conflictRef) (*adminv1.InboxRecord, erro
 		out.Field = describeField(systems[0], p.FieldOf(key))
 		for version, shown := range map[*adminv1.FieldVersion]*adminv1.InboxValue{c.Loser: out.Waiting, c.Current: out.Current} {
 			if version.Value.GetChoice() {
-				shown.Text = cmp.Or(termIn(systems[0], key.Field, value.Text(version.Value.Text)), shown.Text)
+				if shown.Text, err = v.choiceText(systems, key, version, shown); err != nil {
+					return nil, err
+				}
 			}
 		}
 	}
@@ -201,6 +203,17 @@ func (v *inboxView) describeChoice(ref *conflictRef) (*adminv1.InboxRecord, erro
 		record.Record = ParentRecord(v.Keyring(), p, entry)
 	}
 	return out, v.addRecord(out, record, "")
+}
+
+// choiceText returns the words for a version whose value is a choice. These are the words that its user has entered, if the first
+// system's word for the shared value would hide the difference.
+func (v *inboxView) choiceText(systems []*System, key crdt.Key, version *adminv1.FieldVersion, shown *adminv1.InboxValue) (entered string, err error) {
+	choice := value.Text(version.Value.Text)
+	origin := lists.Find(systems, func(s *System) bool { return s.Name == shown.Origin })
+	if id, invalid := crdt.ParseOpID(version.Op); origin != nil && invalid == nil {
+		entered, err = finerChoice(v.tx, origin, key, id, choice)
+	}
+	return cmp.Or(entered, termIn(systems[0], key.Field, choice), shown.Text), err
 }
 
 // addAuthors adds the user and the system of each edit that was made in one of the agent's systems. byOp may have nil values.

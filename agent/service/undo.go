@@ -1,20 +1,28 @@
 package service
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
+	"math"
 	"strings"
 	"sync"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// One step of the engine takes reverts up to these limits, so that it fits in a transaction and syncing goes on between the steps.
+const (
+	undoBatchMax      = 64
+	undoBatchBytesMax = 128 << 10
 )
 
 // UndoService implements adminv1.UndoServiceHandler.
@@ -34,94 +42,106 @@ func (s *UndoService) UndoEdits(ctx context.Context, req *adminv1.UndoEditsReque
 	if err != nil {
 		return nil, err
 	}
-	reverts, err := s.planReverts(ctx, sel)
+	resp := &adminv1.UndoEditsResponse{Site: string(s.Site), Pact: string(sel.pact.Name)}
+	p, err := Read(s.Env, func(tx store.Tx) (*undoPlan, error) { return s.preview(ctx, tx, sel, resp) })
 	if err != nil {
 		return nil, err
 	}
 	// The site is checked only now, so that the edits of a former member can be undone.
-	if len(reverts) == 0 && req.Site != "" && !sel.pact.IsMember(crdt.Site(req.Site)) {
+	if len(p.reverts) == 0 && req.Site != "" && !sel.pact.IsMember(crdt.Site(req.Site)) {
 		return nil, adminrpc.NotFoundf(CodeUnknownName, "%q is not a member of sync %s", req.Site, sel.pact.Name).
 			WithHint("use one of: %s", strings.Trim(fmt.Sprint(sel.pact.Members), "[]"))
 	}
-	resp, err := Read(s.Env, func(tx store.Tx) (*adminv1.UndoEditsResponse, error) { return s.describe(tx, sel.pact, reverts) })
-	if err != nil {
-		return nil, err
-	}
-	if resp.State = changeState(req.Hash, resp.Hash); resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
-		resp.Number, err = s.apply(ctx, sel, reverts, resp.Fields)
-	}
-	return resp, err
-}
-
-// describe returns a response with one field for each revert.
-func (s *UndoService) describe(tx store.Tx, p *pact.Pact, reverts []revert) (*adminv1.UndoEditsResponse, error) {
-	resp := &adminv1.UndoEditsResponse{Site: string(s.Site), Pact: string(p.Name)}
-	hash := sha256.New()
-	for i := range reverts {
-		r := &reverts[i]
-		key, record := r.op.Key, ParentRecord(s.Keyring(), p, &r.op)
-		fmt.Fprintf(hash, "%x|%s|%s|%s|%x|", key.Record, key.Field, r.op.ID(), r.code, r.previous.Canonical())
-		f := &adminv1.UndoField{
-			Record: record.String(), Field: string(p.FieldOf(key)), Code: r.code,
-			Current: s.OpVersion(p, &r.op), Previous: RegisterValue(p, key, r.previous),
-		}
-		if r.delta != 0 {
-			scale := scaleOf(p, key)
-			f.Current.Value, f.Previous = &adminv1.FieldValue{Text: signed(scale, r.delta)}, &adminv1.FieldValue{Text: signed(scale, -r.delta)}
-		}
-		if r.code != "" {
-			f.Previous = nil
-		}
-		times, err := LoadConsentTimes(tx, p, key)
-		if err != nil {
+	if resp.Hash, resp.State = p.hash, changeState(req.Hash, p.hash); resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
+		if resp.Number, err = s.apply(ctx, sel, p.reverts); err != nil {
 			return nil, err
 		}
-		times.Apply(f.Current)
-		if f.LocalRecords, err = s.LocalRecords(tx, crdt.Key{Pact: p.Name, Record: record}); err != nil {
-			return nil, err
-		}
-		if err := s.NameRefs(tx, p.ViewFor(key.Type), string(key.Field), f.Current.Value, f.Previous); err != nil {
-			return nil, err
-		}
-		resp.Fields = append(resp.Fields, f)
 	}
-	resp.Hash = hex.EncodeToString(hash.Sum(nil)[:8])
+	addOutcome(resp, sel.pact, p.reverts)
 	return resp, nil
 }
 
-// apply performs the reverts, records their results in fields, and stores the undo. It
-// ignores the cancellation of ctx, so that every revert is part of a stored undo.
-func (s *UndoService) apply(ctx context.Context, sel *selection, reverts []revert, fields []*adminv1.UndoField) (number uint32, err error) {
+// preview returns the plan that the request's hash names, or else a new plan. It adds the fields and the reach to resp.
+func (s *UndoService) preview(ctx context.Context, tx store.Tx, sel *selection, resp *adminv1.UndoEditsResponse) (*undoPlan, error) {
+	lastPage := lastPageOf(sel.req.Hash)
+	p, err := s.planUndo(ctx, tx, sel, lastPage)
+	if err == nil && p.hash != sel.req.Hash && lastPage != math.MaxUint64 {
+		p, err = s.planUndo(ctx, tx, sel, math.MaxUint64)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if resp.Reach, err = s.reach(tx, sel.pact.Name); err != nil {
+		return nil, err
+	}
+	resp.Fields, err = s.describeReverts(tx, sel, p.reverts)
+	return p, err
+}
+
+// reach returns how far back an undo of a pact reaches.
+func (s *UndoService) reach(tx store.Tx, name crdt.Pact) (*timestamppb.Timestamp, error) {
+	since, err := journal.OldValuesSince(tx, name)
+	return Time(cmp.Or(since, s.Now().UnixMilli())), err
+}
+
+// apply performs the reverts that have no code, and records their results in them. It stores the undo after each batch, so that
+// even an interrupted undo can be undone. It ignores the cancellation of ctx.
+func (s *UndoService) apply(ctx context.Context, sel *selection, reverts []revert) (number uint32, err error) {
 	u := journal.Undo{AtMillis: s.Now().UnixMilli(), By: Operator(ctx), Reason: sel.req.Reason, Selection: sel.String(), Pact: sel.pact.Name}
-	for i := range reverts {
-		r, key := &reverts[i], reverts[i].op.Key
-		if r.code != "" {
+	if !sel.record.IsZero() {
+		u.Records = []crdt.RecordID{sel.record}
+	}
+	for err == nil && len(reverts) > 0 {
+		var batch []*revert
+		for size := 0; len(reverts) > 0 && len(batch) < undoBatchMax && size < undoBatchBytesMax; reverts = reverts[1:] {
+			if r := &reverts[0]; r.code == "" {
+				batch, size = append(batch, r), size+r.previous.Size()
+			}
+		}
+		err = s.applyBatch(&u, batch)
+	}
+	if u.Number != 0 {
+		s.Audit(ctx, "edits undone", u.Reason, "undo", uint32(u.Number), "pact", string(u.Pact), "fields", u.Changes)
+	}
+	return uint32(u.Number), err
+}
+
+// applyBatch performs reverts in one step, adds them to u, and stores u unless it has reverted nothing yet.
+func (s *UndoService) applyBatch(u *journal.Undo, batch []*revert) error {
+	effects, err := s.Engine.StepWithEffects(func(now int64) event.Event {
+		all := event.Results{NowMillis: now}
+		for _, r := range batch {
+			all.Events = append(all.Events, event.UndoCommand{
+				NowMillis: now, Pact: r.key.Pact, Type: r.key.Type, Record: r.key.Record, Field: r.key.Field,
+				Op: r.op, Earlier: r.earlier, Value: r.previous, Delta: r.delta, Note: strings.TrimSpace(u.By + " " + u.Reason),
+			})
+		}
+		return all
+	})
+	if err != nil {
+		return err
+	}
+	for _, e := range effects {
+		result, ok := e.(effect.CommandResult) // there is one for each command, in order
+		if !ok {
 			continue
 		}
-		result, err := s.Command(func(now int64) event.Event {
-			return event.UndoCommand{
-				NowMillis: now, Pact: key.Pact, Type: key.Type, Record: key.Record, Field: key.Field, Op: r.op.ID(), Value: r.previous, Delta: r.delta,
-				Note: strings.TrimSpace(u.By + " " + u.Reason),
-			}
-		})
-		if err != nil {
-			return 0, err
+		r := batch[0]
+		if batch, r.code, r.done = batch[1:], result.Refusal.Code, result.Op; r.code != "" {
+			continue
 		}
-		if fields[i].Code = result.Refusal.Code; result.Refusal.Code == "" {
-			fields[i].Op = result.Op.String()
-			u.Items = append(u.Items, journal.UndoItem{Record: key.Record, Field: key.Field, Reverted: r.op.ID(), Op: result.Op})
+		if u.Changes++; u.FirstOp.IsZero() || r.done.Seq < u.FirstOp.Seq {
+			u.FirstOp = r.done
 		}
+		u.LastSeq = max(u.LastSeq, r.done.Seq)
 	}
-	if len(u.Items) == 0 {
-		return 0, nil
+	if u.Changes == 0 {
+		return nil
 	}
-	err = s.Store.Update(func(tx store.Tx) error {
-		n, err := journal.PutUndo(tx, u)
-		number = uint32(n)
+	return s.Store.Update(func(tx store.Tx) (err error) {
+		u.Number, err = journal.PutUndo(tx, *u)
 		return err
 	})
-	s.Audit(ctx, "edits undone", u.Reason, "undo", number, "pact", string(u.Pact), "fields", len(u.Items), "selection", u.Selection)
-	return number, err
 }
 
 // ListUndos returns the completed undos, oldest first.
@@ -131,12 +151,20 @@ func (s *UndoService) ListUndos(_ context.Context, req *adminv1.ListUndosRequest
 		return nil, err
 	}
 	page, next, err := adminrpc.Paginate(req, all, func(u journal.Undo) string { return fmt.Sprintf("%020d", u.Number) })
-	resp := &adminv1.ListUndosResponse{NextPageToken: next}
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.ListUndosResponse{NextPageToken: next, Reach: map[string]*timestamppb.Timestamp{}}
+	for _, p := range s.Pacts {
+		if resp.Reach[string(p.Name)], err = Read(s.Env, func(tx store.Tx) (*timestamppb.Timestamp, error) { return s.reach(tx, p.Name) }); err != nil {
+			return nil, err
+		}
+	}
 	for _, u := range page {
 		resp.Undos = append(resp.Undos, &adminv1.Undo{
 			Site: string(s.Site), Number: uint32(u.Number), At: Time(u.AtMillis), By: u.By, Reason: u.Reason,
-			Selection: u.Selection, Pact: string(u.Pact), Fields: uint32(len(u.Items)),
+			Selection: u.Selection, Pact: string(u.Pact), Fields: uint32(u.Changes),
 		})
 	}
-	return resp, err
+	return resp, nil
 }

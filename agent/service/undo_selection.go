@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
+	"math"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
@@ -22,16 +22,19 @@ import (
 type selection struct {
 	req                      *adminv1.UndoEditsRequest
 	pact                     *pact.Pact
-	sinceMillis, untilMillis int64                  // untilMillis is exclusive
-	revision                 uint32                 // 0 selects all revisions
-	ops                      map[crdt.OpID]bool     // one op, or those of an earlier undo; if set, the filters above do not apply
-	records                  map[crdt.RecordID]bool // nil selects all records
-	// journaled has the times of consent ops, whose stamps may be far older; see record.EmitOp.
-	journaled map[crdt.OpID]int64
+	sinceMillis, untilMillis int64         // untilMillis is exclusive
+	revision                 uint32        // 0 selects all revisions
+	record                   crdt.RecordID // zero selects all records
+	// If op or undo is set, it selects the edits, and the period and the revision do not apply.
+	op   crdt.OpID
+	undo *journal.Undo
 }
 
+// namesOps reports whether the request names one op, or an earlier undo.
+func (s *selection) namesOps() bool { return !s.op.IsZero() || s.undo != nil }
+
 func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection, error) {
-	sel := &selection{req: req, sinceMillis: Millis(req.Since), untilMillis: s.Now().UnixMilli() + 1, journaled: map[crdt.OpID]int64{}}
+	sel := &selection{req: req, sinceMillis: Millis(req.Since), untilMillis: math.MaxInt64}
 	if req.Until != nil {
 		sel.untilMillis = Millis(req.Until)
 	}
@@ -61,20 +64,15 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 		if pactName != "" && pactName != u.Pact {
 			return nil, adminrpc.Invalidf("undo %d belongs to pact %s, not %q", req.Undo, u.Pact, pactName)
 		}
-		pactName, sel.sinceMillis, sel.ops, sel.records = u.Pact, 0, map[crdt.OpID]bool{}, map[crdt.RecordID]bool{}
-		for _, item := range u.Items {
-			sel.ops[item.Op], sel.records[item.Record] = true, true
-		}
+		pactName, sel.sinceMillis, sel.undo = u.Pact, u.AtMillis, &u
 	case req.Op != "":
 		op, err := crdt.ParseOpID(req.Op)
 		if err != nil || req.Record == "" {
 			return nil, adminrpc.Invalidf("a single edit is selected by a valid op and its record")
 		}
-		sel.sinceMillis, sel.ops = 0, map[crdt.OpID]bool{op: true}
+		sel.op = op
 	case req.Since == nil:
 		return nil, adminrpc.Invalidf("an undo needs a start time").WithHint("add --since")
-	case req.Site == "" && req.User == "" && req.Binding == "" && !req.AnyAuthor:
-		return nil, adminrpc.Invalidf("an undo needs the source of the edits").WithHint("add --site, --user, --binding-revision or --id")
 	}
 	if pactName == "" && len(s.Pacts) == 1 {
 		pactName = s.Pacts[0].Name
@@ -90,42 +88,45 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 		if err != nil {
 			return nil, err
 		}
-		sel.records = map[crdt.RecordID]bool{key.Record: true}
+		sel.record = key.Record
 	}
 	return sel, nil
 }
 
-// coversRegister reports whether the record and field filters include the register of op.
-func (s *selection) coversRegister(keys *keyring.Keyring, op *crdt.Op) bool {
-	field := crdt.Field(s.req.Field)
-	return !op.Key.Field.Reserved() && !op.Key.Field.IsConflict() &&
-		(s.records == nil || s.records[ParentRecord(keys, s.pact, op)]) &&
-		(field == "" || field == op.Key.Field || field == s.pact.FieldOf(op.Key))
-}
-
-// matches reports whether a version is selected. users has the user of each op, and is
-// needed only if the request names a user.
-func (s *selection) matches(op *crdt.Op, users map[crdt.OpID]string) bool {
-	if s.ops != nil {
-		return s.ops[op.ID()]
+// isSelected reports whether a selection includes the edit l. The field filter includes every lifecycle, which shows whether the
+// record existed.
+func (s *UndoService) isSelected(tx store.Tx, sel *selection, l *journal.RecordLine) (bool, error) {
+	key := crdt.Key{Pact: sel.pact.Name, Type: l.Type, Record: l.Record, Field: l.Field}
+	field := crdt.Field(sel.req.Field)
+	if field != "" && field != l.Field && field != sel.pact.FieldOf(key) && l.Field != crdt.FieldLifecycle || !sel.hasEdit(key, &l.Line) {
+		return false, nil
 	}
-	return s.matchesSiteSince(op) && s.millis(op) < s.untilMillis &&
-		(s.revision == 0 || s.revision == op.Binding) &&
-		(s.req.User == "" || strings.EqualFold(users[op.ID()], s.req.User))
+	record, user := l.Record, l.By
+	if IsEntry(sel.pact, key) {
+		entry, _, err := txn.Desired(tx, key)
+		if err != nil || entry.IsZero() {
+			return false, err
+		}
+		record, user = ParentRecord(s.Keyring(), sel.pact, &entry.Op), cmp.Or(user, s.EntryAuthor(sel.pact, &entry.Op))
+	}
+	return (sel.record.IsZero() || sel.record == record) && (sel.req.User == "" || strings.EqualFold(user, sel.req.User)), nil
 }
 
-func (s *selection) matchesSiteSince(op *crdt.Op) bool {
-	return s.millis(op) >= s.sinceMillis && (s.req.Site == "" || s.req.Site == string(op.Author.Site))
-}
-
-// millis returns when op was made.
-func (s *selection) millis(op *crdt.Op) int64 { return cmp.Or(s.journaled[op.ID()], op.Stamp.Millis()) }
-
-// dateConsent notes when this agent first saw each version of a register, if that is a consent.
-func (s *selection) dateConsent(tx store.Tx, key crdt.Key) error {
-	times, err := LoadConsentTimes(tx, s.pact, key)
-	maps.Copy(s.journaled, times)
-	return err
+// hasEdit reports whether the edit l of a register passes the filters for ops, the period, the site and the revision.
+func (s *selection) hasEdit(key crdt.Key, l *journal.Line) bool {
+	switch {
+	case s.undo != nil: // only a restoration has no binding revision
+		return s.undo.Includes(l.Op) && l.Binding == 0
+	case !s.op.IsZero():
+		return l.Op == s.op
+	}
+	at := l.Stamp.Millis()
+	// The stamp of an opt-in is far older than its edit; see plan.Op.SetStamp.
+	if field, ok := s.pact.FieldForKey(key); ok && field.Type == pact.TypeConsent {
+		at = l.AtMillis
+	}
+	return at >= s.sinceMillis && at < s.untilMillis && (s.req.Site == "" || s.req.Site == string(l.Op.Author.Site)) &&
+		(s.revision == 0 || s.revision == l.Binding)
 }
 
 // String lists the filters, for the record of the undo.

@@ -75,6 +75,8 @@ const (
 	RefusedAlreadyUndone = "undo.already_reverted"
 	RefusedForeignDelta  = "undo.other_agent"
 	RefusedUndoAmbiguous = "undo.ambiguous"
+	RefusedNotRecreated  = "undo.not_recreatable"
+	RefusedNotDeleted    = "undo.not_deletable"
 )
 
 // Codes of refusals of an event.MergeCommand.

@@ -1,6 +1,8 @@
 package erasure
 
 import (
+	"slices"
+
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -8,9 +10,11 @@ import (
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/pactrows"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // This file removes a person's address from the rows that outlast the erasure of that person's records, such as the history of
@@ -53,7 +57,19 @@ func EraseAddress(db store.Store, pact crdt.Pact, a Address, dryRun bool) (none 
 // redactLine removes an address from a line of the journal, and reports whether the line had it.
 func redactLine(a Address, l *journal.Line) bool {
 	wasEditor := a.ForgetEditor(&l.By)
-	return a.RedactAll(&l.Note) || wasEditor
+	hasValue := isInOldValue(a, l)
+	if hasValue { // an undo must not write a text with a gap
+		l.Old = ""
+	}
+	return a.RedactAll(&l.Note) || wasEditor || hasValue
+}
+
+func isInOldValue(a Address, l *journal.Line) bool {
+	if l.Kind == journal.ReplacedLocal {
+		return slices.ContainsFunc(shadow.Values(l.Old).Tuple(), func(local shadow.Local) bool { return a.IsIn(local.Value) })
+	}
+	old, invalid := value.Decode([]byte(l.Old))
+	return invalid == nil && a.IsIn(old)
 }
 
 // searchHoldMessages adds the errors of systems that have the address. Holds are counted by their messages, so package waits edits them.

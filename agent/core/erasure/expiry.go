@@ -17,7 +17,7 @@ import (
 )
 
 // This file erases deleted records automatically, which is called expiry. A deleted record keeps its values for as long as the
-// pact keeps history, so that it can be restored. The agent that sent the delete then erases the record. Unlike an operator's
+// pact keeps history or an undo reaches back, so that it can be restored. The agent that sent the delete then erases the record. Unlike an operator's
 // erasure, an expiry asks nobody to give up a local copy.
 //
 // If the pact does not sync deletions, a record counts as deleted once it is gone from every system.
@@ -81,7 +81,8 @@ func Expire(t *txn.Txn, name crdt.Pact, f *localfeed.Feed, hubMillis int64) erro
 	}
 	// before is the start of the day that lies the days of history back. An unknown hub clock makes it negative, so nothing is
 	// due.
-	before := (min(t.Now, hubMillis)/dayMillis - int64(max(p.Limits.HistoryDays, minExpiryDays))) * dayMillis
+	days := max(int64(p.Limits.HistoryDays), t.Config.JournalRetentionOrDefault().Milliseconds()/dayMillis, minExpiryDays)
+	before := (min(t.Now, hubMillis)/dayMillis - days) * dayMillis
 	until := wait.OfPact(name, wait.Expired)
 	// If the step's budget runs out, the work continues when the hub acknowledges the tombstones.
 	for !t.BudgetExhausted() {

@@ -250,8 +250,8 @@ type LinkCommand struct {
 // Now implements Event.
 func (e LinkCommand) Now() int64 { return e.NowMillis }
 
-// UndoCommand sets a field back to an earlier value at an operator's request. It emits an op based
-// on the undone version, and is refused if that version is no longer current. The result is an
+// UndoCommand sets a field back to an earlier value at an operator's request. If Field is the lifecycle, it brings back a deleted
+// record, or deletes a new record. It is refused if the undone version is no longer current. The result is an
 // [effect.CommandResult].
 type UndoCommand struct {
 	NowMillis int64
@@ -260,7 +260,8 @@ type UndoCommand struct {
 	Record    crdt.RecordID
 	Field     crdt.Field
 	Op        crdt.OpID   // the current version, which is undone
-	Value     value.Value // the earlier value
+	Earlier   crdt.OpID   // the version to bring back; zero if the field had none
+	Value     value.Value // the value of Earlier
 	// Delta is used in place of Value if Field is a share of a counter. It is the amount that Op has added. If the
 	// [operator.CounterLedger] allows the undo, Delta is subtracted from this agent's share, regardless of later deltas.
 	Delta int64

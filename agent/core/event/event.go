@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // A call backs off if it has failed and waits for its retry.
@@ -199,6 +200,8 @@ type Written struct {
 	Fault      *model.Fault       // nil if the write succeeded
 	Record     *connectors.Record // read back after the write; nil if that read has failed
 	ClockAhead time.Duration
+	// Deleted has the last values of a deleted row; see connectors.WriteResult.
+	Deleted map[string]value.Value
 	// Calls describes the API requests and their statuses, for the journal. It may be empty.
 	Calls string
 }

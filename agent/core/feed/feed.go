@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/scan"
@@ -137,6 +138,12 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, to *localfeed.Receiver, caugh
 	}
 	if changed && caughtUp && !key.IsAttestation() {
 		journalReceived(t, r)
+	}
+	// The versions of a feed that is read for the first time are no changes. Those that an agent reads after a pause are.
+	if changed && (caughtUp || !stored.IsZero()) {
+		if err := record.KeepReplacedByReceived(t, &r.Op, &stored); err != nil {
+			return err
+		}
 	}
 	p := t.Config.View(key.Pact, key.Type)
 	if key.Field.IsConflict() && changed {

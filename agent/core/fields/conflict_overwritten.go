@@ -191,7 +191,7 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 		return none, err
 	}
 	op, ok, err := record.EmitOp(t, o.System, &plan.Op{
-		Key: key, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
+		Key: key, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored", Restores: true,
 		Base: version.Base(), Above: current.Op.Stamp,
 	})
 	if err != nil {
@@ -200,6 +200,7 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 	if !ok {
 		return effect.Refuse("stamp.exhausted", "the field's current version has the highest possible stamp"), nil
 	}
+	record.KeepLocals(t, o.System, key, op.ID, shadow.ValuesOf(o.Locals))
 	return effect.CommandResult{Op: op.ID}, waits.EnqueueInOtherSystems(t, "", p, key.Record)
 }
 

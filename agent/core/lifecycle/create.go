@@ -217,6 +217,7 @@ func startCreate(p *CreateInput, in *plan.Intent) {
 	writes := map[string]value.Value{}
 	maps.Copy(writes, p.Sys.Binding.OnCreate())
 	maps.Copy(writes, placement.Set)
+	restoreUnsyncedColumns(p, writes)
 	for _, field := range in.Fields.All() {
 		maps.Insert(writes, field.Writes.All())
 	}

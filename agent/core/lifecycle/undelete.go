@@ -1,9 +1,13 @@
 package lifecycle
 
 import (
+	"slices"
+
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // This file creates a deleted local record again, after its shared record was undeleted.
@@ -34,4 +38,17 @@ func recreateIfUndeleted(p *plan.Planner) bool {
 	}
 	recreateRow(p)
 	return true
+}
+
+// restoreUnsyncedColumns adds to writes the columns of a deleted row that no field maps. A column that the database no longer has
+// makes it refuse the create, which then waits in the inbox.
+func restoreUnsyncedColumns(p *CreateInput, writes map[string]value.Value) {
+	for name, v := range p.Shared.DeletedRow.All() {
+		isMapped := func(f crdt.Field) bool {
+			return p.BindingOf(p.System).Receives(f) && slices.Contains(p.BindingOf(p.System).Locals(f), name)
+		}
+		if !slices.ContainsFunc(p.BindingOf(p.System).Fields(), isMapped) {
+			writes[name] = v
+		}
+	}
 }

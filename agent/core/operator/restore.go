@@ -74,7 +74,7 @@ func HandleRestore(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, er
 	}
 	// The new stamp must exceed both stamps (Above), so that the op wins.
 	op, ok, err := record.EmitOp(t, systems[0], &plan.Op{
-		Key: key, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
+		Key: key, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored", Restores: true,
 		Base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil {

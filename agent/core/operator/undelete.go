@@ -73,6 +73,7 @@ func undelete(t *txn.Txn, p *pact.Pact, id crdt.RecordID, referrers []crdt.Recor
 	}
 	live, ok, err := record.EmitOp(t, systems[0], &plan.Op{
 		Key: key, Value: crdt.Lifecycle{}.Value(), When: plan.EditTime{Class: crdt.EvidenceCommit}, Base: seen.Base(), Above: life.Op.Stamp,
+		Restores: true,
 	})
 	if err != nil {
 		return none, err

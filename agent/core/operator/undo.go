@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -29,6 +30,12 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 		return effect.Refuse(effect.RefusedNoConflict, "Entente does not sync this type of record"), nil
 	}
 	key := plan.RegisterKey(p, e.Record, e.Field)
+	if e.Field == crdt.FieldLifecycle {
+		return undoLifecycle(t, p, e)
+	}
+	if Subscribes(p, key, e.Value) {
+		return effect.Refuse(effect.RefusedUnsubscribed, "an undo subscribes nobody; only a new opt-in in one of the systems does"), nil
+	}
 	counter, _, share := e.Field.ShareOf()
 	if share {
 		if refusal, err := checkDeltaUndo(t, key, e.Op); err != nil || refusal.Code != "" {
@@ -38,7 +45,8 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	}
 	// r is the newest version in the local feed or the outbox. The result own is true if the outbox has an op for the register.
 	r, own, err := txn.Desired(t.Tx, key)
-	base := crdt.Base{Pred: e.Op, Origin: r.Origin}
+	// The op names the earlier version as its predecessor (see [plan.IsRestoration]), and the current version by its origin.
+	base := crdt.Base{Pred: e.Earlier, Origin: r.Origin}
 	switch {
 	case err != nil:
 		return effect.CommandResult{}, err
@@ -66,7 +74,7 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	}
 	version, ok, err := record.EmitOp(t, systems[0], &plan.Op{
 		Key: key, Value: e.Value, When: plan.EditTime{Class: crdt.EvidenceCommit},
-		Base: base, Above: r.Op.Stamp,
+		Base: base, Above: r.Op.Stamp, Restores: true,
 	})
 	if err != nil {
 		return effect.CommandResult{}, err
@@ -76,6 +84,12 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	}
 	t.AddJournalLine(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
 	return effect.CommandResult{Op: version.ID}, waits.EnqueueInOtherSystems(t, "", p, e.Record)
+}
+
+// Subscribes reports whether v, as the value of a register, subscribes a person.
+func Subscribes(p *pact.Pact, key crdt.Key, v value.Value) bool {
+	field, ok := p.FieldForKey(key)
+	return ok && field.Type == pact.TypeConsent && v.AsText() == pact.Subscribed
 }
 
 // CounterLedger determines which deltas of one counter this agent may undo. An undo is an opposite delta, which does not name the

@@ -352,6 +352,7 @@ func withLink(r *run, apply func(*txn.Txn, string, *shadow.Record) error) error 
 
 // setShadow changes a stored shadow in place, because the step's cache and its callers share it.
 func setShadow(r *run, stored, next *shadow.Record) error {
+	record.KeepReplacedLocals(r.t, r.Context, stored, next)
 	*stored = *next
 	r.t.MarkShadowDirty(r.System, stored)
 	return r.t.Err()

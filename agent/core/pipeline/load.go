@@ -311,6 +311,7 @@ func loadWrite(r *run, confirmed *stages.Confirmed, captured *stages.Captured, w
 	if loadContent(r, in.Planners); writable && len(r.Sys.KeyTargets) > 0 && !r.Shadow.IsFollower() {
 		in.ForeignKeys = get(links.OutdatedKeyTargets(r.t, r.Context))(r)
 	}
+	loadRestored(r, in.Fields)
 	return in
 }
 

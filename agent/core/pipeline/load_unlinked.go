@@ -236,7 +236,7 @@ func loadShared(r *run, p *stages.Planners) *plan.SharedFacts {
 	if life.IsZero() || plan.IsDeleted(&life) {
 		return shared
 	}
-	r.Allowed.CreateIn = r.allowance(model.BrakeCreateIn)
+	r.Allowed.CreateIn, shared.DeletedRow = r.allowance(model.BrakeCreateIn), loadDeletedRow(r, &life)
 	r.check(links.LoadKeyMatches(t, rc, r.ID, shared))
 	for _, id := range shared.Rivals {
 		loadRecord(r, id)

@@ -278,6 +278,7 @@ func recordReadBack(p *FieldPlanner, f crdt.Field, w FieldWrite, observed model.
 	version := sharedRegisters(p).WithOrigin(f, w.Version)
 	countWrite(p, f, w)
 	setSynced(p, f, stored, version)
+	markRestoredUnshared(p, f, stored)
 	p.Note(f, journal.Confirmed, version.ID, "")
 	editField(p, f).WroteMillis = atMillis
 	confirmSubstitute(p, f, w)
@@ -323,7 +324,10 @@ func captureOverwritten(p *FieldPlanner, f crdt.Field, trace WriteTrace) {
 		return
 	}
 	val = restoreTruncatedEnd(p, f, trace.Overwritten, val)
-	emitFieldOp(p, f, val, editBase{version: old.Version}, trace.OverwrittenAt)
+	if emitted, ok := emitFieldOp(p, f, val, editBase{version: old.Version}, trace.OverwrittenAt); ok && KeepsLocals(p.Env, p.Context, f) {
+		// No shadow ever has these values, and an operator may restore them if the edit loses.
+		p.Journal(p.Shadow.ID, journal.Line{Kind: journal.ReplacedLocal, Field: f, Base: emitted.ID, Old: string(shadow.ValuesOf(trace.Overwritten))})
+	}
 }
 
 // captureAmbiguousEdit emits an edit for which it is unknown whether the user saw the old version or the version that w wrote.

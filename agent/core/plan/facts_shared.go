@@ -13,6 +13,9 @@ type SharedFacts struct {
 	// Placement says whether this system is meant to get the record.
 	Placement Placement
 
+	// DeletedRow has all columns of the row that the agent has deleted, if an operator is bringing that row back.
+	DeletedRow shadow.Tuple
+
 	// Creates lists all open creates of a system without correlation keys. Such a system gets one create at a time.
 	Creates []*Intent
 	// Unread is true if such a system has listed records that the agent has not read yet. A lost create may have made one of them.

@@ -35,6 +35,8 @@ type FieldFacts struct {
 	Targets map[Place]Target
 	// Inputs has, for each derived field, the shared values that its expression reads; see model.System.Derived.
 	Inputs map[crdt.Field]model.Inputs
+	// Restored has the old local values of each field whose restoration is due. It is loaded only for the Write stage.
+	Restored map[crdt.Field]shadow.Values
 	// Lost lists the open conflicts that an edit of this agent has lost.
 	Lost []Conflict
 	// Defended has the edits that this agent sends again or merges if they lose, as the field's conflict policy demands.

@@ -72,6 +72,9 @@ func listOutdated(p *FieldPlanner) (outdated []crdt.Field) {
 		if want.IsZero() {
 			continue
 		}
+		if IsRestoration(&want.Op) && KeepsLocals(p.Env, p.Context, f) { // only a read loads the old values
+			return nil
+		}
 		size += len(sh.Observed) + want.Op.EnvelopeBytes()
 		// A read is needed if the shadow has no values, or if a local edit is waiting until it stops changing (a debounce). An
 		// edit that has lost a conflict may have to be held.

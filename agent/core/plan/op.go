@@ -40,6 +40,10 @@ type Op struct {
 	// Private is true if the value is sealed with Env.LinkKey, which only this agent has, instead of the pact's key.
 	Private bool
 
+	// Restores is true if an operator brings back an earlier version; see [IsRestoration].
+	Restores bool
+	// Old is true for the first lifecycle of a record that is not new in its system. An undo never deletes such a record.
+	Old bool
 	// Stamp is the op's stamp. SetStamp sets it.
 	Stamp crdt.Stamp
 	// InFuture is how far When is ahead of the present, which caps the stamp. SetStamp sets it.
@@ -98,7 +102,7 @@ func (e *Env) NewOp(system string, edit *Op) (crdt.Op, *model.Hold) {
 		Key: key, Stamp: edit.Stamp, Author: e.Author(), Base: edit.Base, PactVersion: p.Version,
 		Evidence: crdt.Evidence{Class: edit.When.Class, UncertaintyMillis: uint32(min(max(edit.When.Uncertainty.Milliseconds(), 0), 1<<32-1))},
 	}
-	if b := e.BindingOf(system); b != nil {
+	if b := e.BindingOf(system); b != nil && !edit.Restores {
 		op.Binding = b.Revision()
 	}
 	return op, nil

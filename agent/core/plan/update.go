@@ -66,7 +66,7 @@ func (scalar) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	}
 	if isDerived(p, f) {
 		refreshDerived(p, f)
-	} else if isCurrent(p, f) || !p.Sys.Binding.Receives(f) {
+	} else if isCurrent(p, f) || !isWritten(p, f) {
 		return w, false
 	}
 	r := sourceRegister(p, f)
@@ -87,6 +87,11 @@ func (scalar) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 		return planImageLinks(p, f, observed, r)
 	}
 	return planVersion(p, f, observed, r)
+}
+
+// isWritten reports whether the system gets the pact's version of f. A field that it only sends is written to restore its old value.
+func isWritten(p *FieldPlanner, f crdt.Field) bool {
+	return p.Sys.Binding.Receives(f) || restoredLocals(p, f) != nil
 }
 
 // IsCurrent reports whether [Update] has nothing to do for a record whose fields are all scalars, and not derived.
@@ -156,7 +161,7 @@ func (p Pending) Decide() PlanAction {
 func inspectPending(p *FieldPlanner, f crdt.Field, r *Register) (facts Pending, awaited *outbox.Entry) {
 	b := p.Sys.Binding
 	facts = Pending{
-		Receives: b.Receives(f), Observed: model.HasAll(p.Rec.Fields, b.Locals(f)), Version: compareVersion(r, p.Shadow.Field(f).Version),
+		Receives: isWritten(p, f), Observed: model.HasAll(p.Rec.Fields, b.Locals(f)), Version: compareVersion(r, p.Shadow.Field(f).Version),
 		Debounced: slices.Contains(p.pass.unsettled.Debounced, f), Revert: p.pass.unsettled.Reverts[f] != nil,
 	}
 	if facts.Version != VersionNewer {
@@ -202,6 +207,9 @@ func planVersion(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Registe
 	// The write waits without a hold for an encryption key, or for the paired status that another system is about to send.
 	if awaitsKey(problem) || awaitsKey(p.Inputs[f].Problem) || awaitsPair(p, f, r) {
 		return w, false
+	}
+	if old := restoredLocals(p, f); old != nil {
+		return planRestoration(p, f, observed, old, r)
 	}
 	var writes model.Tuple
 	equivalent := problem == nil && isEquivalentTo(p, f, observed, r.Value)

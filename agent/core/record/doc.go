@@ -10,7 +10,7 @@
 // # Ops
 //
 // [EmitOp] turns a local change into an op. It stamps the op, appends it to the outbox, and adds a line to the journal. A
-// shadow digest or an attestation gets no journal line.
+// shadow digest or an attestation gets no journal line. The journal also gets the value that the op replaces, for an undo.
 //
 // # Positions
 //

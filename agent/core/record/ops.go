@@ -90,5 +90,8 @@ func Publish(t *txn.Txn, system string, edit *plan.Op, op *crdt.Op) error {
 		Kind: journal.Edited, System: system, Field: key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
 		Evidence: op.Evidence, Binding: op.Binding, By: edit.When.By, Code: code, Note: note,
 	})
+	if err := keepReplacedByOwn(t, op, edit); err != nil {
+		return err
+	}
 	return t.CollectForPreview(op)
 }

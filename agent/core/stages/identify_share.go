@@ -124,7 +124,8 @@ func share(p *IdentifyInput) {
 	if p.Rec.Created.IsZero() && !p.Pact.PrimaryKey { // a later sync must not take the record for one that was entered again
 		created.Class = crdt.EvidencePoll
 	}
-	p.Do(plan.EmitAfter{Op: &plan.Op{Key: p.Key(crdt.FieldLifecycle), Value: life.Value(), Ahead: p.ClockAhead, When: created}})
+	old := p.Local.Existing || p.Local.Selected || p.Backfill || !p.State.InitialScanDone
+	p.Do(plan.EmitAfter{Op: &plan.Op{Key: p.Key(crdt.FieldLifecycle), Value: life.Value(), Ahead: p.ClockAhead, When: created, Old: old}})
 	reportShared(p.Planner)
 }
 

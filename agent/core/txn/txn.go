@@ -106,10 +106,10 @@ func (t *Txn) AddJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Lin
 	if name == "" || record.IsZero() {
 		return
 	}
-	if t.preview {
-		t.lines = append(t.lines, journal.RecordLine{Record: record, Line: l})
-	} else {
+	if !t.preview {
 		t.journal.Add(name, record, &l)
+	} else if !l.Kind.KeepsValue() {
+		t.lines = append(t.lines, journal.RecordLine{Record: record, Line: l})
 	}
 }
 

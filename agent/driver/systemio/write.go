@@ -318,7 +318,7 @@ func (l *Writer) report(batch []*effect.Write, results []connectors.WriteResult,
 		events[i] = func(now int64) event.Event {
 			return event.Written{
 				NowMillis: now, System: w.System, Intent: w.Intent, Receipt: result.Receipt, Fault: fault,
-				Record: result.Record, ClockAhead: ahead, Calls: calls,
+				Record: result.Record, Deleted: result.Deleted, ClockAhead: ahead, Calls: calls,
 			}
 		}
 	}

@@ -1,6 +1,6 @@
 // Package journal stores the timeline of each record: the edits that the agent captured, received,
-// wrote or held, and why. It serves diagnostics and undo; syncing never reads it. It stores no
-// field values, only the IDs of the ops that hold them. Its functions operate on a [store.Tx].
+// wrote or held, and why. Its lines have no field values, only the IDs of the ops that hold them. Beside them it
+// keeps the values that syncing has replaced, for an undo; see [Replaced]. Its functions operate on a [store.Tx].
 //
 // A row costs far more than a line, so the lines of one step share a page, and each pact's pages are
 // numbered in sequence. After a number of pages, an index by record is written for all of them at

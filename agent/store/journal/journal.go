@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -11,7 +12,7 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// LinesMax limits the lines of one record in a page. Further lines are dropped.
+// LinesMax limits the lines of one record in a page. Further lines are dropped, unless they keep an old value.
 const LinesMax = 256
 
 // noteBytesMax limits the length of Line.Note and Line.By.
@@ -63,11 +64,13 @@ type Line struct {
 	Base     crdt.OpID  // the op that Op was based on or lost to, or zero
 	Stamp    crdt.Stamp // of Op
 	Evidence crdt.Evidence
-	By       string // the editing user as the system identifies them, or ""
-	Binding  uint32 // revision of the binding that was applied, or 0
-	Intent   uint64 // the write concerned, or 0
-	Code     string // code of a hold, refusal or fault
-	Note     string // human-readable; never contains field values
+	By       string    // the editing user as the system identifies them, or ""
+	Binding  uint32    // revision of the binding that was applied, or 0
+	Intent   uint64    // the write concerned, or 0
+	Code     string    // code of a hold, refusal or fault
+	Note     string    // human-readable; never contains field values
+	Type     crdt.Type // of the record; set only for the kind Replaced
+	Old      string    // an old value, if the kind keeps one; "" if that is unknown or was erased
 }
 
 // RecordLine is a line with its record.
@@ -141,6 +144,7 @@ func storePage(tx store.Tx, pact crdt.Pact, p *page) error {
 	if err := addPart(tx, pact, state, p.atMillis, &agentv1.JournalPart{Bytes: int64(size + keyBytes(pact))}); err != nil {
 		return err
 	}
+	state.OldValuesSinceMillis = cmp.Or(state.OldValuesSinceMillis, p.atMillis)
 	state.UnindexedRecords += uint64(p.len())
 	if state.UnindexedRecords >= unindexedRecordsMax || state.Parts-state.FirstUnindexed >= unindexedPagesMax {
 		if err := storeIndex(tx, pact, state); err != nil {
@@ -177,7 +181,12 @@ func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, 
 		if !ok || p.atMillis < sinceMillis || p.find(record) < 0 {
 			continue
 		}
-		err = p.scan(func(id crdt.RecordID) bool { return id == record }, func(_ crdt.RecordID, l Line) error { return fn(l) })
+		err = p.scan(func(id crdt.RecordID) bool { return id == record }, func(_ crdt.RecordID, l Line) error {
+			if l.Kind.KeepsValue() {
+				return nil
+			}
+			return fn(l)
+		})
 		if err != nil {
 			return store.IgnoreStop(err)
 		}
@@ -202,7 +211,9 @@ func ScanBack(tx store.Tx, pact crdt.Pact, pagesMax uint64, fn func(RecordLine) 
 		}
 		var lines []RecordLine
 		err = p.scan(func(crdt.RecordID) bool { return true }, func(id crdt.RecordID, l Line) error {
-			lines = append(lines, RecordLine{id, l})
+			if !l.Kind.KeepsValue() {
+				lines = append(lines, RecordLine{id, l})
+			}
 			return nil
 		})
 		if err != nil {
@@ -258,6 +269,9 @@ func deletePart(tx store.Tx, key table.Key, part *agentv1.JournalPart) error {
 		return err
 	}
 	state.Bytes -= part.Bytes
+	if state.OldValuesSinceMillis != 0 {
+		state.OldValuesSinceMillis = max(state.OldValuesSinceMillis, int64(key.Number(0))+1)
+	}
 	return states.At(pact).Put(tx, state)
 }
 

@@ -17,6 +17,7 @@ const (
 	pageRecordsMax   = 256
 	pageTemplatesMax = 128
 	pageLinesMax     = 2048
+	pageOldBytesMax  = 64 << 10
 	// recentTemplates is how many templates a new line is compared with. If the lines of one record need
 	// more, the next record finds none of them.
 	recentTemplates = pageTemplatesMax
@@ -65,13 +66,20 @@ func (p *page) scan(match func(crdt.RecordID) bool, fn func(crdt.RecordID, Line)
 		if v[0] >= uint64(p.len()) || v[1] >= uint64(len(m.Templates)) {
 			return fmt.Errorf("%w: invalid journal line", table.ErrCorrupt)
 		}
+		var old []byte
+		if Kind(m.Templates[v[1]].Kind).KeepsValue() {
+			if len(m.OldValues) == 0 {
+				return fmt.Errorf("%w: a journal line lacks its value", table.ErrCorrupt)
+			}
+			old, m.OldValues = m.OldValues[0], m.OldValues[1:]
+		}
 		record := p.record(int(v[0]))
 		if !match(record) {
 			continue
 		}
 		l := decodeTemplate(m.Templates[v[1]])
 		l.AtMillis, l.Op.Seq, l.Base.Seq, l.Stamp = p.atMillis, crdt.Seq(v[2]), crdt.Seq(v[3]), crdt.Stamp(v[4])
-		l.Evidence.UncertaintyMillis, l.Intent = uint32(v[5]), v[6]
+		l.Evidence.UncertaintyMillis, l.Intent, l.Old = uint32(v[5]), v[6], string(old)
 		if err := fn(record, l); err != nil {
 			return err
 		}
@@ -85,6 +93,8 @@ type pageBuilder struct {
 	pact     crdt.Pact
 	models   []Line                   // a line for each template
 	numbers  []byte                   // see agentv1.JournalLines
+	old      [][]byte                 // see agentv1.JournalLines
+	oldBytes int                      // the size of old
 	previous [lineNumbers]uint64      // the numbers of the last line
 	length   int                      // in lines
 	counts   []uint16                 // of each record's lines
@@ -97,7 +107,7 @@ type pageBuilder struct {
 
 // isFull reports whether the page takes no further record.
 func (p *pageBuilder) isFull() bool {
-	return p.len() >= pageRecordsMax || len(p.models) >= pageTemplatesMax || p.length >= pageLinesMax
+	return p.len() >= pageRecordsMax || len(p.models) >= pageTemplatesMax || p.length >= pageLinesMax || p.oldBytes >= pageOldBytesMax
 }
 
 // add adds a line, or drops it if its record has LinesMax already.
@@ -111,10 +121,14 @@ func (p *pageBuilder) add(record crdt.RecordID, l *Line) {
 		at = p.len()
 		p.records, p.counts = append(p.records, record[:]...), append(p.counts, 0)
 	}
-	if p.counts[at] == LinesMax {
+	switch {
+	case l.Kind.KeepsValue():
+		p.old, p.oldBytes = append(p.old, []byte(l.Old)), p.oldBytes+len(l.Old)
+	case p.counts[at] == LinesMax:
 		return
+	default:
+		p.counts[at]++
 	}
-	p.counts[at]++
 	line := [...]uint64{uint64(at), uint64(p.templateOf(l)), uint64(l.Op.Seq), uint64(l.Base.Seq), uint64(l.Stamp), uint64(l.Evidence.UncertaintyMillis), l.Intent}
 	encoded := make([]byte, 0, lineNumbers*binary.MaxVarintLen64)
 	for i, n := range line {
@@ -126,7 +140,7 @@ func (p *pageBuilder) add(record crdt.RecordID, l *Line) {
 
 // finish returns the page with the lines that were added, which happened at atMillis.
 func (p *pageBuilder) finish(atMillis int64) (*page, error) {
-	lines, err := proto.Marshal(&agentv1.JournalLines{Templates: lists.Map(p.models, encodeTemplate), Numbers: p.numbers})
+	lines, err := proto.Marshal(&agentv1.JournalLines{Templates: lists.Map(p.models, encodeTemplate), Numbers: p.numbers, OldValues: p.old})
 	return &page{atMillis: atMillis, records: p.records, lines: lines}, err
 }
 
@@ -150,14 +164,14 @@ func (p *pageBuilder) templateOf(l *Line) int {
 
 func sameTemplate(m, l *Line) bool {
 	return m.Field == l.Field && m.Kind == l.Kind && m.System == l.System && m.Op.Author == l.Op.Author && m.Base.Author == l.Base.Author &&
-		m.Evidence.Class == l.Evidence.Class && m.By == l.By && m.Binding == l.Binding && m.Code == l.Code && m.Note == l.Note
+		m.Evidence.Class == l.Evidence.Class && m.By == l.By && m.Binding == l.Binding && m.Code == l.Code && m.Note == l.Note && m.Type == l.Type
 }
 
 func encodeTemplate(l Line) *agentv1.JournalTemplate {
 	return &agentv1.JournalTemplate{
 		Kind: string(l.Kind), System: l.System, Field: string(l.Field),
 		Op: table.EncodeOpID(crdt.OpID{Author: l.Op.Author}), Base: table.EncodeOpID(crdt.OpID{Author: l.Base.Author}),
-		EvidenceClass: uint32(l.Evidence.Class), By: clip(l.By), Binding: l.Binding, Code: l.Code, Note: clip(l.Note),
+		EvidenceClass: uint32(l.Evidence.Class), By: clip(l.By), Binding: l.Binding, Code: l.Code, Note: clip(l.Note), Type: string(l.Type),
 	}
 }
 
@@ -168,6 +182,7 @@ func decodeTemplate(m *agentv1.JournalTemplate) Line {
 	return Line{
 		Kind: Kind(m.Kind), System: m.System, Field: crdt.Field(m.Field), Op: d.OpID(m.Op), Base: d.OpID(m.Base),
 		Evidence: crdt.Evidence{Class: crdt.EvidenceClass(m.EvidenceClass)}, By: m.By, Binding: m.Binding, Code: m.Code, Note: m.Note,
+		Type: crdt.Type(m.Type),
 	}
 }
 

@@ -14,7 +14,7 @@ func sampleUndo() *Undo {
 	by := crdt.Author{Site: "acme", Agent: "main", Incarnation: 7}
 	return &Undo{
 		Number: 3, AtMillis: 5, By: "ana", Reason: "r", Selection: "w", Pact: "p",
-		Items: []UndoItem{{Record: crdt.RecordID{1}, Field: "status", Reverted: crdt.OpID{Author: by, Seq: 1}, Op: crdt.OpID{Author: by, Seq: 2}}},
+		Records: []crdt.RecordID{{1}}, Changes: 2, FirstOp: crdt.OpID{Author: by, Seq: 1}, LastSeq: 2,
 	}
 }
 
@@ -26,7 +26,7 @@ func TestPutDeletesOldestUndos(t *testing.T) {
 	db := store.NewMemory()
 	err := db.Update(func(tx store.Tx) error {
 		for i := range uint64(UndosKeptMax + 2) {
-			if n, err := PutUndo(tx, *sampleUndo()); err != nil || n != i+1 {
+			if n, err := PutUndo(tx, Undo{By: "ana"}); err != nil || n != i+1 {
 				t.Fatalf("number %d, %v", n, err)
 			}
 		}
@@ -39,9 +39,6 @@ func TestPutDeletesOldestUndos(t *testing.T) {
 		}
 		if u, err := GetUndo(tx, 3); err != nil || u.By != "ana" {
 			t.Errorf("%+v, %v", u, err)
-		}
-		if _, err := PutUndo(tx, Undo{Items: make([]UndoItem, UndoItemsMax+1)}); err == nil {
-			t.Error("an oversized undo was accepted")
 		}
 		return nil
 	})

@@ -189,12 +189,12 @@ func TestExplainTraceAndUndoOfSetsCountersAndComments(t *testing.T) {
 	must(t, acme.System.Edit("ana", "1", with("sale", 12), time.Time{}))
 	waitForFields(t, with("sale", 12), acme, globex)
 	site.Site = "acme"
-	equal(t, "undo of another site's edits", undo(t, globex, site), "[stock:+5>undo.other_agent stock:10>undo.counter_baseline]")
+	equal(t, "undo of another site's edits", undo(t, globex, site), "[stock:+5>undo.other_agent]")
 	acme.Stop()
 	acme.Run()
 	rig.Until(t, "acme is ready", func() bool { return acme.Status().Ready })
 	acme.WaitIdle()
-	equal(t, "undo of own edits after a restart", undo(t, acme, site), "[stock:+5>-5 stock:10>undo.counter_baseline]")
+	equal(t, "undo of own edits after a restart", undo(t, acme, site), "[stock:+5>-5]")
 	waitForFields(t, with("sale", 7), acme, globex)
 
 	equal(t, "initial state", asOf(t, acme, first), "[labels:old stock:10 title:printer]")

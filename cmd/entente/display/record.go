@@ -177,23 +177,3 @@ func LinkSummary(req *adminv1.ChangeLinkRequest, resp *adminv1.ChangeLinkRespons
 	}
 	return fmt.Sprintf("%s would be %s, which changes %s", subject, state, admin.Count(len(resp.Changes), "field"))
 }
-
-// CountReverts counts the fields that an undo does not skip.
-func CountReverts(resp *adminv1.UndoEditsResponse) (n int) {
-	for _, f := range resp.Fields {
-		if f.Code == "" {
-			n++
-		}
-	}
-	return n
-}
-
-// UndoSummary describes the preview or the outcome of UndoEdits.
-func UndoSummary(resp *adminv1.UndoEditsResponse) string {
-	reverted := CountReverts(resp)
-	format := "would revert %s and skip %d"
-	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
-		format = "reverted %s and skipped %d"
-	}
-	return fmt.Sprintf(format, admin.Count(reverted, "field"), len(resp.Fields)-reverted)
-}

@@ -1,6 +1,7 @@
 package agentcmd
 
 import (
+	"encoding/csv"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -10,35 +11,32 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func newUndo() *cobra.Command {
 	req := &adminv1.UndoEditsRequest{}
-	c := NewCommand("undo", "Revert the edits of a partner, a user or a version of the rules",
-		`Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value
-back as a new edit, unless it has been edited again since. Creations and deletions of records are not
-reverted. The pact's limits.history_days must be above 0. To revert an undo itself, pass its ID to --id.
+	var asCSV bool
+	c := NewCommand("undo", "Take back the changes that a sync has made since a time",
+		`Take back the changes of a period, or only those of a site, user or binding revision. Each field gets the value
+that each system had before, unless it has been edited again since. Deleted records come back. New records stay,
+unless you add --delete-new. To revert an undo itself, pass its ID to --id.
 `+previewHelp,
 		func(c *Session, _ []string) error {
+			req.Complete = asCSV
 			resp, err := c.UndoEdits(c.Ctx, req)
 			if err != nil {
 				return err
 			}
+			if asCSV {
+				rows := lists.Map(display.UndoRows(resp), func(row []string) []string { return lists.Map(row, display.InertCell) })
+				return csv.NewWriter(c.OutOrStdout()).WriteAll(rows)
+			}
 			hash := resp.Hash
-			if display.CountReverts(resp) == 0 {
+			if resp.Reverted == 0 {
 				hash = ""
 			}
-			return reportChange(c.Command, display.UndoSummary(resp), resp, resp.State, hash, func(w *render.Text) {
-				w.Row("RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
-				for _, f := range resp.Fields {
-					w.Row(f.Record, localNames(f.LocalRecords), f.Field, author(f.Current, ""), dateTime(f.Current.At),
-						cell(f.Current.Value), cell(f.Previous), render.OrDash(f.Code))
-				}
-				fmt.Fprintf(w, "%s: %s\n", resp.Site, display.UndoSummary(resp))
-				if resp.Number != 0 {
-					fmt.Fprintln(w, "to revert this undo:", c.CommandLine("record undo", "--id", fmt.Sprint(resp.Number)))
-				}
-			})
+			return reportChange(c.Command, display.UndoSummary(resp), resp, resp.State, hash, func(w *render.Text) { writeUndo(c, w, req, resp) })
 		})
 	cmdutil.AddReasonFlag(c, &req.Reason)
 	addConfirmFlag(c, &req.Hash)
@@ -52,8 +50,33 @@ reverted. The pact's limits.history_days must be above 0. To revert an undo itse
 	flags.StringVar(&req.Pact, "sync", "", "only edits in this sync; required if there are several")
 	flags.StringVar(&req.Record, "record", "", "only edits of this record: its ticket number (OPS-12), local key (10042) or record ID")
 	flags.StringVar(&req.Field, "field", "", "only edits of this field")
+	flags.BoolVar(&req.DeleteNew, "delete-new", false, "also delete the records that were added in the period")
+	flags.BoolVar(&asCSV, "csv", false, "print the whole preview as CSV, with the values of deleted records")
+	c.MarkFlagsMutuallyExclusive("csv", "confirm")
 	c.AddCommand(newUndoList())
 	return c
+}
+
+func writeUndo(c *Session, w *render.Text, req *adminv1.UndoEditsRequest, resp *adminv1.UndoEditsResponse) {
+	w.Row("RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
+	for _, f := range resp.Fields {
+		now, after := display.UndoValues(f)
+		w.Row(f.Record, localNames(f.LocalRecords), render.OrDash(f.Field), author(f.Current, ""), dateTime(f.Current.At),
+			cell(&adminv1.FieldValue{Text: now}), render.OrDash(cell(&adminv1.FieldValue{Text: after})), render.OrDash(f.Code))
+	}
+	if hidden := int(resp.Reverted+resp.Skipped) - len(resp.Fields); hidden > 0 {
+		fmt.Fprintf(w, "and %d more; --csv prints all\n", hidden)
+	}
+	if req.Since != nil && req.Since.AsTime().Before(resp.Reach.AsTime()) {
+		fmt.Fprintln(w, "note: an undo of this sync reaches back to", dateTime(resp.Reach))
+	}
+	if resp.KeptRecords > 0 {
+		fmt.Fprintf(w, "note: --delete-new would also delete %s\n", admin.Count(int(resp.KeptRecords), "new record"))
+	}
+	fmt.Fprintf(w, "%s: %s\n", resp.Site, display.UndoSummary(resp))
+	if resp.Number != 0 {
+		fmt.Fprintln(w, "to revert this undo:", c.CommandLine("record undo", "--id", fmt.Sprint(resp.Number)))
+	}
 }
 
 func newUndoList() *cobra.Command {

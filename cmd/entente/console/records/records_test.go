@@ -201,14 +201,14 @@ func (f *fakeAgent) ChangeLink(_ context.Context, req *adminv1.ChangeLinkRequest
 
 func (f *fakeAgent) UndoEdits(_ context.Context, req *adminv1.UndoEditsRequest) (*adminv1.UndoEditsResponse, error) {
 	f.undo = req
-	return &adminv1.UndoEditsResponse{Pact: "ops", Hash: "current", State: f.confirm(req.Hash, "undo"), Fields: []*adminv1.UndoField{
+	return &adminv1.UndoEditsResponse{Pact: "ops", Hash: "current", State: f.confirm(req.Hash, "undo"), Reverted: 1, Skipped: 1, Records: 1, Fields: []*adminv1.UndoField{
 		{Record: id, Field: "title", Current: version("3", "globex", hostile), Previous: &adminv1.FieldValue{Text: "null", Empty: true}},
 		{Record: id, Field: "comments", Current: version("4", "globex", hostile), Code: "undo.entry", LocalRecords: []*adminv1.LocalRecord{{Key: "10"}}},
 	}}, nil
 }
 
 func (*fakeAgent) ListUndos(context.Context, *adminv1.ListUndosRequest) (*adminv1.ListUndosResponse, error) {
-	return &adminv1.ListUndosResponse{Undos: []*adminv1.Undo{{Number: 1, By: "alice", Reason: hostile, Fields: 3, Pact: "ops"}}}, nil
+	return &adminv1.ListUndosResponse{Undos: []*adminv1.Undo{{Number: 1, By: "alice", Reason: hostile, Fields: 3, Pact: "ops"}}, Reach: map[string]*timestamppb.Timestamp{"ops": timestamppb.Now()}}, nil
 }
 
 func (f *fakeAgent) wantChanges(t *testing.T, want string) {
@@ -357,14 +357,15 @@ func TestRelinkNeedsTwoConfirmations(t *testing.T) {
 
 func TestUndoNeedsACurrentPreview(t *testing.T) {
 	c, f := newClient(t)
-	c.Get("/records/undo").Want("Any side", "globex", "3 fields in jira")
+	c.Get("/records/undo").Want("Any side", "globex", "3 changes in jira", "undo reaches back")
 	c.Post("/records/undo", "since", "soon", "user", "ana").Want("Enter a date and a time", `value="ana"`)
 	c.Post("/records/undo", "since", "2026-03-02T10:00", "until", "2026-03-02T09:00").Want("The end must be later")
-	c.Post("/records/undo", "since", "2026-03-02T10:00").Want("1 field of 2 can be reverted", "does not revert comments", `value="2026-03-02T10:00"`).WantNot("null")
+	c.Post("/records/undo", "since", "2026-03-02T10:00").Want("1 change of 2 can be reverted", "Put 1 record back as it was on March 2 at 10:00 UTC", "does not revert comments", `value="2026-03-02T10:00"`).WantNot("null")
 	if !f.undo.AnyAuthor || f.undo.Since.AsTime().Hour() != 10 {
 		t.Errorf("the request is %v", f.undo)
 	}
 	c.Post("/records/undo", "since", "2026-03-02T10:00", "hash", "current", "change", "true").Want("Only this user")
+	c.Post("/records/undo", "since", "2026-03-02T10:00", "hash", "current", "download", "true").Want("after the undo", "undo.entry")
 	c.Post("/records/undo", "op", "3", "record", id, "hash", "old").Want("Nothing was changed")
 	f.wantChanges(t, "")
 	c.Post("/records/undo", "op", "3", "record", id, "hash", "current").Follow().Want("Reverted 1 field and skipped 1.")

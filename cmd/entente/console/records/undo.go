@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	maxUndosShown = 20
+	maxUndosShown   = 20
+	maxChangesShown = 200
 	// inputTime is the format of an input of type datetime-local.
 	inputTime = "2006-01-02T15:04"
 )
@@ -31,6 +32,10 @@ func (p *pages) undoPage(r *web.Request) (web.Response, error) {
 		return nil, err
 	}
 	slices.Reverse(undos)
+	listed, err := p.api.ListUndos(r.Ctx, &adminv1.ListUndosRequest{PageSize: 1})
+	if err != nil {
+		return nil, err
+	}
 	var names, sites []string
 	for _, pact := range pacts {
 		if pact.Active != nil {
@@ -41,9 +46,10 @@ func (p *pages) undoPage(r *web.Request) (web.Response, error) {
 		Pacts, Sites []web.Option
 		Since        string
 		Undos        []*adminv1.Undo
+		Reach        map[string]*timestamppb.Timestamp
 	}{
 		Pacts: web.NamedOptions(names, web.Names(r.Ctx).Sync), Sites: append(web.Options("=Any side"), web.Options(lists.SortedSet(sites)...)...),
-		Since: time.Now().UTC().Add(-time.Hour).Format(inputTime), Undos: undos[:min(len(undos), maxUndosShown)],
+		Since: time.Now().UTC().Add(-time.Hour).Format(inputTime), Undos: undos[:min(len(undos), maxUndosShown)], Reach: listed.Reach,
 	}).WithForm(r.Form), nil
 }
 
@@ -60,6 +66,9 @@ func (p *pages) undo(r *web.Request) (web.Response, error) {
 	if !r.Valid() {
 		return p.undoPage(r)
 	}
+	if req.Complete = r.Get("download") != ""; req.Complete {
+		req.Hash = ""
+	}
 	resp, err := p.api.UndoEdits(r.Ctx, req)
 	switch {
 	case err != nil && req.Since == nil:
@@ -70,6 +79,8 @@ func (p *pages) undo(r *web.Request) (web.Response, error) {
 	case err != nil:
 		r.SetError(err)
 		return p.undoPage(r)
+	case req.Complete:
+		return web.CSV("undo.csv", display.UndoRows(resp)), nil
 	case resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
 		tone, message := web.ToneOK, web.Sentence(display.UndoSummary(resp))
 		if field := lists.Find(resp.Fields, func(f *adminv1.UndoField) bool { return f.Code != "" }); field != nil {
@@ -77,12 +88,34 @@ func (p *pages) undo(r *web.Request) (web.Response, error) {
 		}
 		return web.RedirectWith(back, tone, message), nil
 	}
-	return p.views.Page("undo_preview.html", "Preview of the undo", struct {
-		*adminv1.UndoEditsResponse
-		Reverts     int
-		Back        string
-		Stale, Bulk bool
-	}{resp, display.CountReverts(resp), back, resp.State == adminv1.ChangeState_CHANGE_STATE_STALE, req.Since != nil}).WithForm(r.Form), nil
+	return p.views.Page("undo_preview.html", "Preview of the undo", newUndoPreview(req, resp, back)).WithForm(r.Form), nil
+}
+
+// undoPreview is the data of the page that shows what an undo will change.
+type undoPreview struct {
+	*adminv1.UndoEditsResponse
+	Shown        []*adminv1.UndoField
+	Total        int // the number of changes, shown or not
+	Action, Back string
+	Stale, Bulk  bool
+	BeyondReach  bool // the period begins earlier than an undo reaches back
+}
+
+func newUndoPreview(req *adminv1.UndoEditsRequest, resp *adminv1.UndoEditsResponse, back string) *undoPreview {
+	var since time.Time
+	if req.AnyAuthor && req.Until == nil {
+		since = req.Since.AsTime()
+	}
+	return &undoPreview{
+		UndoEditsResponse: resp, Shown: resp.Fields[:min(len(resp.Fields), maxChangesShown)], Total: int(resp.Reverted + resp.Skipped),
+		Action: display.UndoAction(resp, since, time.Now()), Back: back, Stale: resp.State == adminv1.ChangeState_CHANGE_STATE_STALE,
+		Bulk: req.Since != nil, BeyondReach: req.Since != nil && req.Since.AsTime().Before(resp.Reach.AsTime()),
+	}
+}
+
+// IsDeleted reports whether f stands for a deleted record.
+func (*undoPreview) IsDeleted(f *adminv1.UndoField) bool {
+	return f.Kind == adminv1.UndoField_KIND_DELETED_RECORD
 }
 
 func readUndo(form *web.Form) *adminv1.UndoEditsRequest {
@@ -95,7 +128,7 @@ func readUndo(form *web.Form) *adminv1.UndoEditsRequest {
 	}
 	form.Required("since")
 	req.Site, req.User, req.Since, req.Until = form.Get("site"), form.Get("user"), readTime(form, "since"), readTime(form, "until")
-	req.AnyAuthor = req.Site == "" && req.User == ""
+	req.AnyAuthor, req.DeleteNew = req.Site == "" && req.User == "", form.Get("delete_new") != ""
 	if req.Until != nil && !req.Since.AsTime().Before(req.Until.AsTime()) {
 		form.Fail("until", "the end must be later than the start")
 	}

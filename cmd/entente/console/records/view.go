@@ -60,7 +60,7 @@ func (v *recordView) Linked() []side {
 // CanUndo reports whether an op is the current version of a field that an undo can set back.
 func (v *recordView) CanUndo(op string) bool {
 	isCurrent := func(e *adminv1.TraceEvent) bool { return e.GetVersion().GetOp() == op }
-	return op != "" && v.KeepsHistory && slices.ContainsFunc(v.Fields, func(f *adminv1.ExplainFieldResponse) bool {
+	return op != "" && slices.ContainsFunc(v.Fields, func(f *adminv1.ExplainFieldResponse) bool {
 		return isCurrent(f.Current) || slices.ContainsFunc(f.Parts, isCurrent)
 	})
 }

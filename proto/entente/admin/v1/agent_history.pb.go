@@ -485,6 +485,55 @@ func (FieldInSystem_State) EnumDescriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19, 0}
 }
 
+type UndoField_Kind int32
+
+const (
+	UndoField_KIND_UNSPECIFIED    UndoField_Kind = 0 // a field or a counter
+	UndoField_KIND_DELETED_RECORD UndoField_Kind = 1
+	UndoField_KIND_NEW_RECORD     UndoField_Kind = 2
+)
+
+// Enum value maps for UndoField_Kind.
+var (
+	UndoField_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "KIND_DELETED_RECORD",
+		2: "KIND_NEW_RECORD",
+	}
+	UndoField_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED":    0,
+		"KIND_DELETED_RECORD": 1,
+		"KIND_NEW_RECORD":     2,
+	}
+)
+
+func (x UndoField_Kind) Enum() *UndoField_Kind {
+	p := new(UndoField_Kind)
+	*p = x
+	return p
+}
+
+func (x UndoField_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (UndoField_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_admin_v1_agent_history_proto_enumTypes[8].Descriptor()
+}
+
+func (UndoField_Kind) Type() protoreflect.EnumType {
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[8]
+}
+
+func (x UndoField_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use UndoField_Kind.Descriptor instead.
+func (UndoField_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22, 0}
+}
+
 // LocalRecord identifies the copy of a shared record in one of the agent's systems.
 type LocalRecord struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -973,7 +1022,7 @@ type ExplainRecordResponse struct {
 	Record *SharedRecord          `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
 	// The fields, in the pact's order.
 	Fields []*ExplainFieldResponse `protobuf:"bytes,3,rep,name=fields,proto3" json:"fields,omitempty"`
-	// True if the pact keeps history, which an undo needs.
+	// True if the hub keeps the pact's history, which has the earlier values of a field.
 	KeepsHistory bool `protobuf:"varint,4,opt,name=keeps_history,json=keepsHistory,proto3" json:"keeps_history,omitempty"`
 	// This agent's changes of the record that partners have not applied.
 	Unapplied     []*UnappliedChange `protobuf:"bytes,5,rep,name=unapplied,proto3" json:"unapplied,omitempty"`
@@ -2479,7 +2528,11 @@ type UndoEditsRequest struct {
 	// The op of a single edit to revert.
 	Op string `protobuf:"bytes,12,opt,name=op,proto3" json:"op,omitempty"`
 	// Select the edits of all sites and users in the period.
-	AnyAuthor     bool `protobuf:"varint,13,opt,name=any_author,json=anyAuthor,proto3" json:"any_author,omitempty"`
+	AnyAuthor bool `protobuf:"varint,13,opt,name=any_author,json=anyAuthor,proto3" json:"any_author,omitempty"`
+	// Also delete the records that were added in the period. Without it they stay, and are listed.
+	DeleteNew bool `protobuf:"varint,14,opt,name=delete_new,json=deleteNew,proto3" json:"delete_new,omitempty"`
+	// Return every field, and the values of the deleted records.
+	Complete      bool `protobuf:"varint,15,opt,name=complete,proto3" json:"complete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2605,6 +2658,20 @@ func (x *UndoEditsRequest) GetAnyAuthor() bool {
 	return false
 }
 
+func (x *UndoEditsRequest) GetDeleteNew() bool {
+	if x != nil {
+		return x.DeleteNew
+	}
+	return false
+}
+
+func (x *UndoEditsRequest) GetComplete() bool {
+	if x != nil {
+		return x.Complete
+	}
+	return false
+}
+
 type UndoEditsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Site  string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
@@ -2613,8 +2680,20 @@ type UndoEditsResponse struct {
 	Hash  string                 `protobuf:"bytes,4,opt,name=hash,proto3" json:"hash,omitempty"`
 	// The number of the undo. It is 0 unless a field was reverted.
 	Number uint32 `protobuf:"varint,5,opt,name=number,proto3" json:"number,omitempty"`
-	// At most 2,000; a request that selects more fails.
-	Fields        []*UndoField `protobuf:"bytes,6,rep,name=fields,proto3" json:"fields,omitempty"`
+	// The first 2,000, unless the request asks for all. The counts below include the others.
+	Fields []*UndoField `protobuf:"bytes,6,rep,name=fields,proto3" json:"fields,omitempty"`
+	// The reverted and the skipped changes. Each is a field, a change of a counter, or a whole record.
+	Reverted uint32 `protobuf:"varint,7,opt,name=reverted,proto3" json:"reverted,omitempty"`
+	Skipped  uint32 `protobuf:"varint,8,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// The records that have a reverted change, and what one is called, such as "row".
+	Records uint32 `protobuf:"varint,9,opt,name=records,proto3" json:"records,omitempty"`
+	Noun    string `protobuf:"bytes,10,opt,name=noun,proto3" json:"noun,omitempty"`
+	// The deleted records that come back, the new records that are deleted, and the new records that stay.
+	RestoredRecords uint32 `protobuf:"varint,11,opt,name=restored_records,json=restoredRecords,proto3" json:"restored_records,omitempty"`
+	DeletedRecords  uint32 `protobuf:"varint,12,opt,name=deleted_records,json=deletedRecords,proto3" json:"deleted_records,omitempty"`
+	KeptRecords     uint32 `protobuf:"varint,13,opt,name=kept_records,json=keptRecords,proto3" json:"kept_records,omitempty"`
+	// How far back an undo of this pact reaches. Earlier changes are not listed.
+	Reach         *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=reach,proto3" json:"reach,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2691,7 +2770,63 @@ func (x *UndoEditsResponse) GetFields() []*UndoField {
 	return nil
 }
 
-// UndoField is a field whose current version is selected, or one change of a counter.
+func (x *UndoEditsResponse) GetReverted() uint32 {
+	if x != nil {
+		return x.Reverted
+	}
+	return 0
+}
+
+func (x *UndoEditsResponse) GetSkipped() uint32 {
+	if x != nil {
+		return x.Skipped
+	}
+	return 0
+}
+
+func (x *UndoEditsResponse) GetRecords() uint32 {
+	if x != nil {
+		return x.Records
+	}
+	return 0
+}
+
+func (x *UndoEditsResponse) GetNoun() string {
+	if x != nil {
+		return x.Noun
+	}
+	return ""
+}
+
+func (x *UndoEditsResponse) GetRestoredRecords() uint32 {
+	if x != nil {
+		return x.RestoredRecords
+	}
+	return 0
+}
+
+func (x *UndoEditsResponse) GetDeletedRecords() uint32 {
+	if x != nil {
+		return x.DeletedRecords
+	}
+	return 0
+}
+
+func (x *UndoEditsResponse) GetKeptRecords() uint32 {
+	if x != nil {
+		return x.KeptRecords
+	}
+	return 0
+}
+
+func (x *UndoEditsResponse) GetReach() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Reach
+	}
+	return nil
+}
+
+// UndoField is a field with a selected edit, one change of a counter, or a record that was added or deleted.
 type UndoField struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Record       string                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`
@@ -2703,7 +2838,12 @@ type UndoField struct {
 	// The op that reverted the field.
 	Op string `protobuf:"bytes,6,opt,name=op,proto3" json:"op,omitempty"`
 	// Why the field cannot be reverted, such as "undo.changed". Empty if it can.
-	Code          string `protobuf:"bytes,7,opt,name=code,proto3" json:"code,omitempty"`
+	Code string         `protobuf:"bytes,7,opt,name=code,proto3" json:"code,omitempty"`
+	Kind UndoField_Kind `protobuf:"varint,8,opt,name=kind,proto3,enum=entente.admin.v1.UndoField_Kind" json:"kind,omitempty"`
+	// The choice to restore as one of the agent's systems had it, such as "In Review". Empty if previous says as much.
+	PreviousLocal string `protobuf:"bytes,9,opt,name=previous_local,json=previousLocal,proto3" json:"previous_local,omitempty"`
+	// The values of a deleted record, by field. Set only if the request asks for everything.
+	Values        map[string]string `protobuf:"bytes,10,rep,name=values,proto3" json:"values,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2785,6 +2925,27 @@ func (x *UndoField) GetCode() string {
 		return x.Code
 	}
 	return ""
+}
+
+func (x *UndoField) GetKind() UndoField_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return UndoField_KIND_UNSPECIFIED
+}
+
+func (x *UndoField) GetPreviousLocal() string {
+	if x != nil {
+		return x.PreviousLocal
+	}
+	return ""
+}
+
+func (x *UndoField) GetValues() map[string]string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
 }
 
 // Undo describes a completed undo.
@@ -2945,6 +3106,8 @@ type ListUndosResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Undos         []*Undo                `protobuf:"bytes,1,rep,name=undos,proto3" json:"undos,omitempty"`
 	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// How far back an undo reaches, by pact.
+	Reach         map[string]*timestamppb.Timestamp `protobuf:"bytes,3,rep,name=reach,proto3" json:"reach,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2991,6 +3154,13 @@ func (x *ListUndosResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
+}
+
+func (x *ListUndosResponse) GetReach() map[string]*timestamppb.Timestamp {
+	if x != nil {
+		return x.Reach
+	}
+	return nil
 }
 
 var File_entente_admin_v1_agent_history_proto protoreflect.FileDescriptor
@@ -3223,7 +3393,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x0eSTATE_NO_VALUE\x10\x02\x12\x11\n" +
 	"\rSTATE_CURRENT\x10\x03\x12\x13\n" +
 	"\x0fSTATE_DIFFERENT\x10\x04\x12\x14\n" +
-	"\x10STATE_UNWRITABLE\x10\x05\"\xe9\x02\n" +
+	"\x10STATE_UNWRITABLE\x10\x05\"\xa4\x03\n" +
 	"\x10UndoEditsRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x120\n" +
 	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
@@ -3239,14 +3409,26 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x06reason\x18\v \x01(\tR\x06reason\x12\x0e\n" +
 	"\x02op\x18\f \x01(\tR\x02op\x12\x1d\n" +
 	"\n" +
-	"any_author\x18\r \x01(\bR\tanyAuthor\"\xd1\x01\n" +
+	"any_author\x18\r \x01(\bR\tanyAuthor\x12\x1d\n" +
+	"\n" +
+	"delete_new\x18\x0e \x01(\bR\tdeleteNew\x12\x1a\n" +
+	"\bcomplete\x18\x0f \x01(\bR\bcomplete\"\xde\x03\n" +
 	"\x11UndoEditsResponse\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x123\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x1d.entente.admin.v1.ChangeStateR\x05state\x12\x12\n" +
 	"\x04hash\x18\x04 \x01(\tR\x04hash\x12\x16\n" +
 	"\x06number\x18\x05 \x01(\rR\x06number\x123\n" +
-	"\x06fields\x18\x06 \x03(\v2\x1b.entente.admin.v1.UndoFieldR\x06fields\"\x95\x02\n" +
+	"\x06fields\x18\x06 \x03(\v2\x1b.entente.admin.v1.UndoFieldR\x06fields\x12\x1a\n" +
+	"\breverted\x18\a \x01(\rR\breverted\x12\x18\n" +
+	"\askipped\x18\b \x01(\rR\askipped\x12\x18\n" +
+	"\arecords\x18\t \x01(\rR\arecords\x12\x12\n" +
+	"\x04noun\x18\n" +
+	" \x01(\tR\x04noun\x12)\n" +
+	"\x10restored_records\x18\v \x01(\rR\x0frestoredRecords\x12'\n" +
+	"\x0fdeleted_records\x18\f \x01(\rR\x0edeletedRecords\x12!\n" +
+	"\fkept_records\x18\r \x01(\rR\vkeptRecords\x120\n" +
+	"\x05reach\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\x05reach\"\xba\x04\n" +
 	"\tUndoField\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\tR\x06record\x12B\n" +
 	"\rlocal_records\x18\x02 \x03(\v2\x1d.entente.admin.v1.LocalRecordR\flocalRecords\x12\x14\n" +
@@ -3254,7 +3436,18 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\acurrent\x18\x04 \x01(\v2\x1e.entente.admin.v1.FieldVersionR\acurrent\x128\n" +
 	"\bprevious\x18\x05 \x01(\v2\x1c.entente.admin.v1.FieldValueR\bprevious\x12\x0e\n" +
 	"\x02op\x18\x06 \x01(\tR\x02op\x12\x12\n" +
-	"\x04code\x18\a \x01(\tR\x04code\"\xd0\x01\n" +
+	"\x04code\x18\a \x01(\tR\x04code\x124\n" +
+	"\x04kind\x18\b \x01(\x0e2 .entente.admin.v1.UndoField.KindR\x04kind\x12%\n" +
+	"\x0eprevious_local\x18\t \x01(\tR\rpreviousLocal\x12?\n" +
+	"\x06values\x18\n" +
+	" \x03(\v2'.entente.admin.v1.UndoField.ValuesEntryR\x06values\x1a9\n" +
+	"\vValuesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"J\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\x17\n" +
+	"\x13KIND_DELETED_RECORD\x10\x01\x12\x13\n" +
+	"\x0fKIND_NEW_RECORD\x10\x02\"\xd0\x01\n" +
 	"\x04Undo\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12*\n" +
@@ -3267,10 +3460,15 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x10ListUndosRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"i\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\"\x85\x02\n" +
 	"\x11ListUndosResponse\x12,\n" +
 	"\x05undos\x18\x01 \x03(\v2\x16.entente.admin.v1.UndoR\x05undos\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken*\x8e\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12D\n" +
+	"\x05reach\x18\x03 \x03(\v2..entente.admin.v1.ListUndosResponse.ReachEntryR\x05reach\x1aT\n" +
+	"\n" +
+	"ReachEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
+	"\x05value\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05value:\x028\x01*\x8e\x01\n" +
 	"\vChangeState\x12\x1c\n" +
 	"\x18CHANGE_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14CHANGE_STATE_PLANNED\x10\x01\x12\x16\n" +
@@ -3300,8 +3498,8 @@ func file_entente_admin_v1_agent_history_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_history_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_history_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_entente_admin_v1_agent_history_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_entente_admin_v1_agent_history_proto_goTypes = []any{
 	(ChangeState)(0),                 // 0: entente.admin.v1.ChangeState
 	(SystemCopy_State)(0),            // 1: entente.admin.v1.SystemCopy.State
@@ -3311,112 +3509,120 @@ var file_entente_admin_v1_agent_history_proto_goTypes = []any{
 	(TraceRecordResponse_History)(0), // 5: entente.admin.v1.TraceRecordResponse.History
 	(ExplainFieldResponse_Shape)(0),  // 6: entente.admin.v1.ExplainFieldResponse.Shape
 	(FieldInSystem_State)(0),         // 7: entente.admin.v1.FieldInSystem.State
-	(*LocalRecord)(nil),              // 8: entente.admin.v1.LocalRecord
-	(*SharedRecord)(nil),             // 9: entente.admin.v1.SharedRecord
-	(*SystemCopy)(nil),               // 10: entente.admin.v1.SystemCopy
-	(*ListRecordsRequest)(nil),       // 11: entente.admin.v1.ListRecordsRequest
-	(*ListRecordsResponse)(nil),      // 12: entente.admin.v1.ListRecordsResponse
-	(*ExplainRecordRequest)(nil),     // 13: entente.admin.v1.ExplainRecordRequest
-	(*ExplainRecordResponse)(nil),    // 14: entente.admin.v1.ExplainRecordResponse
-	(*FieldValue)(nil),               // 15: entente.admin.v1.FieldValue
-	(*FieldVersion)(nil),             // 16: entente.admin.v1.FieldVersion
-	(*Conflict)(nil),                 // 17: entente.admin.v1.Conflict
-	(*ListConflictsRequest)(nil),     // 18: entente.admin.v1.ListConflictsRequest
-	(*ListConflictsResponse)(nil),    // 19: entente.admin.v1.ListConflictsResponse
-	(*TraceEvent)(nil),               // 20: entente.admin.v1.TraceEvent
-	(*FieldInCopy)(nil),              // 21: entente.admin.v1.FieldInCopy
-	(*PastField)(nil),                // 22: entente.admin.v1.PastField
-	(*TraceRecordRequest)(nil),       // 23: entente.admin.v1.TraceRecordRequest
-	(*TraceRecordResponse)(nil),      // 24: entente.admin.v1.TraceRecordResponse
-	(*ExplainFieldRequest)(nil),      // 25: entente.admin.v1.ExplainFieldRequest
-	(*ExplainFieldResponse)(nil),     // 26: entente.admin.v1.ExplainFieldResponse
-	(*FieldInSystem)(nil),            // 27: entente.admin.v1.FieldInSystem
-	(*UndoEditsRequest)(nil),         // 28: entente.admin.v1.UndoEditsRequest
-	(*UndoEditsResponse)(nil),        // 29: entente.admin.v1.UndoEditsResponse
-	(*UndoField)(nil),                // 30: entente.admin.v1.UndoField
-	(*Undo)(nil),                     // 31: entente.admin.v1.Undo
-	(*ListUndosRequest)(nil),         // 32: entente.admin.v1.ListUndosRequest
-	(*ListUndosResponse)(nil),        // 33: entente.admin.v1.ListUndosResponse
-	(*timestamppb.Timestamp)(nil),    // 34: google.protobuf.Timestamp
-	(*Hold)(nil),                     // 35: entente.admin.v1.Hold
-	(*UnappliedChange)(nil),          // 36: entente.admin.v1.UnappliedChange
-	(*durationpb.Duration)(nil),      // 37: google.protobuf.Duration
+	(UndoField_Kind)(0),              // 8: entente.admin.v1.UndoField.Kind
+	(*LocalRecord)(nil),              // 9: entente.admin.v1.LocalRecord
+	(*SharedRecord)(nil),             // 10: entente.admin.v1.SharedRecord
+	(*SystemCopy)(nil),               // 11: entente.admin.v1.SystemCopy
+	(*ListRecordsRequest)(nil),       // 12: entente.admin.v1.ListRecordsRequest
+	(*ListRecordsResponse)(nil),      // 13: entente.admin.v1.ListRecordsResponse
+	(*ExplainRecordRequest)(nil),     // 14: entente.admin.v1.ExplainRecordRequest
+	(*ExplainRecordResponse)(nil),    // 15: entente.admin.v1.ExplainRecordResponse
+	(*FieldValue)(nil),               // 16: entente.admin.v1.FieldValue
+	(*FieldVersion)(nil),             // 17: entente.admin.v1.FieldVersion
+	(*Conflict)(nil),                 // 18: entente.admin.v1.Conflict
+	(*ListConflictsRequest)(nil),     // 19: entente.admin.v1.ListConflictsRequest
+	(*ListConflictsResponse)(nil),    // 20: entente.admin.v1.ListConflictsResponse
+	(*TraceEvent)(nil),               // 21: entente.admin.v1.TraceEvent
+	(*FieldInCopy)(nil),              // 22: entente.admin.v1.FieldInCopy
+	(*PastField)(nil),                // 23: entente.admin.v1.PastField
+	(*TraceRecordRequest)(nil),       // 24: entente.admin.v1.TraceRecordRequest
+	(*TraceRecordResponse)(nil),      // 25: entente.admin.v1.TraceRecordResponse
+	(*ExplainFieldRequest)(nil),      // 26: entente.admin.v1.ExplainFieldRequest
+	(*ExplainFieldResponse)(nil),     // 27: entente.admin.v1.ExplainFieldResponse
+	(*FieldInSystem)(nil),            // 28: entente.admin.v1.FieldInSystem
+	(*UndoEditsRequest)(nil),         // 29: entente.admin.v1.UndoEditsRequest
+	(*UndoEditsResponse)(nil),        // 30: entente.admin.v1.UndoEditsResponse
+	(*UndoField)(nil),                // 31: entente.admin.v1.UndoField
+	(*Undo)(nil),                     // 32: entente.admin.v1.Undo
+	(*ListUndosRequest)(nil),         // 33: entente.admin.v1.ListUndosRequest
+	(*ListUndosResponse)(nil),        // 34: entente.admin.v1.ListUndosResponse
+	nil,                              // 35: entente.admin.v1.UndoField.ValuesEntry
+	nil,                              // 36: entente.admin.v1.ListUndosResponse.ReachEntry
+	(*timestamppb.Timestamp)(nil),    // 37: google.protobuf.Timestamp
+	(*Hold)(nil),                     // 38: entente.admin.v1.Hold
+	(*UnappliedChange)(nil),          // 39: entente.admin.v1.UnappliedChange
+	(*durationpb.Duration)(nil),      // 40: google.protobuf.Duration
 }
 var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
-	10, // 0: entente.admin.v1.SharedRecord.copies:type_name -> entente.admin.v1.SystemCopy
-	34, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
-	35, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
-	8,  // 3: entente.admin.v1.SharedRecord.followers:type_name -> entente.admin.v1.LocalRecord
+	11, // 0: entente.admin.v1.SharedRecord.copies:type_name -> entente.admin.v1.SystemCopy
+	37, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
+	38, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
+	9,  // 3: entente.admin.v1.SharedRecord.followers:type_name -> entente.admin.v1.LocalRecord
 	1,  // 4: entente.admin.v1.SystemCopy.state:type_name -> entente.admin.v1.SystemCopy.State
 	2,  // 5: entente.admin.v1.SystemCopy.stop:type_name -> entente.admin.v1.SystemCopy.Stop
-	9,  // 6: entente.admin.v1.ListRecordsResponse.records:type_name -> entente.admin.v1.SharedRecord
-	9,  // 7: entente.admin.v1.ExplainRecordResponse.record:type_name -> entente.admin.v1.SharedRecord
-	26, // 8: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
-	36, // 9: entente.admin.v1.ExplainRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	10, // 6: entente.admin.v1.ListRecordsResponse.records:type_name -> entente.admin.v1.SharedRecord
+	10, // 7: entente.admin.v1.ExplainRecordResponse.record:type_name -> entente.admin.v1.SharedRecord
+	27, // 8: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
+	39, // 9: entente.admin.v1.ExplainRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
 	3,  // 10: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
-	34, // 11: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
-	15, // 12: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
-	8,  // 13: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
+	37, // 11: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
+	16, // 12: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
+	9,  // 13: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
 	4,  // 14: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
-	16, // 15: entente.admin.v1.Conflict.loser:type_name -> entente.admin.v1.FieldVersion
-	16, // 16: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
-	16, // 17: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
-	16, // 18: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
-	17, // 19: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	34, // 20: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
-	16, // 21: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
-	37, // 22: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
-	15, // 23: entente.admin.v1.FieldInCopy.value:type_name -> entente.admin.v1.FieldValue
-	34, // 24: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
-	16, // 25: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
-	34, // 26: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
-	34, // 27: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
-	8,  // 28: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	20, // 29: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
-	22, // 30: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
-	37, // 31: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
+	17, // 15: entente.admin.v1.Conflict.loser:type_name -> entente.admin.v1.FieldVersion
+	17, // 16: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
+	17, // 17: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
+	17, // 18: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
+	18, // 19: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	37, // 20: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
+	17, // 21: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
+	40, // 22: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
+	16, // 23: entente.admin.v1.FieldInCopy.value:type_name -> entente.admin.v1.FieldValue
+	37, // 24: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
+	17, // 25: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
+	37, // 26: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
+	37, // 27: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
+	9,  // 28: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	21, // 29: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
+	23, // 30: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
+	40, // 31: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
 	5,  // 32: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
-	36, // 33: entente.admin.v1.TraceRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
-	21, // 34: entente.admin.v1.TraceRecordResponse.copy_fields:type_name -> entente.admin.v1.FieldInCopy
-	8,  // 35: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	39, // 33: entente.admin.v1.TraceRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	22, // 34: entente.admin.v1.TraceRecordResponse.copy_fields:type_name -> entente.admin.v1.FieldInCopy
+	9,  // 35: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
 	6,  // 36: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
-	20, // 37: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
-	20, // 38: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
-	17, // 39: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	27, // 40: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
-	36, // 41: entente.admin.v1.ExplainFieldResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	21, // 37: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
+	21, // 38: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
+	18, // 39: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	28, // 40: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
+	39, // 41: entente.admin.v1.ExplainFieldResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
 	7,  // 42: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
-	35, // 43: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
-	20, // 44: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
-	20, // 45: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
-	34, // 46: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
-	34, // 47: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
+	38, // 43: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
+	21, // 44: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
+	21, // 45: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
+	37, // 46: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
+	37, // 47: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
 	0,  // 48: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
-	30, // 49: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
-	8,  // 50: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
-	16, // 51: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
-	15, // 52: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
-	34, // 53: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
-	31, // 54: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
-	18, // 55: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
-	11, // 56: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
-	13, // 57: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
-	23, // 58: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
-	25, // 59: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
-	28, // 60: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
-	32, // 61: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
-	19, // 62: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
-	12, // 63: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
-	14, // 64: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
-	24, // 65: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
-	26, // 66: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
-	29, // 67: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
-	33, // 68: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
-	62, // [62:69] is the sub-list for method output_type
-	55, // [55:62] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	31, // 49: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
+	37, // 50: entente.admin.v1.UndoEditsResponse.reach:type_name -> google.protobuf.Timestamp
+	9,  // 51: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
+	17, // 52: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
+	16, // 53: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
+	8,  // 54: entente.admin.v1.UndoField.kind:type_name -> entente.admin.v1.UndoField.Kind
+	35, // 55: entente.admin.v1.UndoField.values:type_name -> entente.admin.v1.UndoField.ValuesEntry
+	37, // 56: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
+	32, // 57: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
+	36, // 58: entente.admin.v1.ListUndosResponse.reach:type_name -> entente.admin.v1.ListUndosResponse.ReachEntry
+	37, // 59: entente.admin.v1.ListUndosResponse.ReachEntry.value:type_name -> google.protobuf.Timestamp
+	19, // 60: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
+	12, // 61: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
+	14, // 62: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
+	24, // 63: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
+	26, // 64: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
+	29, // 65: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
+	33, // 66: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
+	20, // 67: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
+	13, // 68: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
+	15, // 69: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
+	25, // 70: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
+	27, // 71: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
+	30, // 72: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
+	34, // 73: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
+	67, // [67:74] is the sub-list for method output_type
+	60, // [60:67] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_history_proto_init() }
@@ -3432,8 +3638,8 @@ func file_entente_admin_v1_agent_history_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_history_proto_rawDesc), len(file_entente_admin_v1_agent_history_proto_rawDesc)),
-			NumEnums:      8,
-			NumMessages:   26,
+			NumEnums:      9,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

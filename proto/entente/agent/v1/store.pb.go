@@ -2278,7 +2278,8 @@ type JournalLines struct {
 	// Seven numbers for each line: the positions of its record and its template, the seqs of its op
 	// and its base, the op's stamp and uncertainty in milliseconds, and the write concerned.
 	// Each is the difference from the previous line, as a zigzag varint.
-	Numbers       []byte `protobuf:"bytes,2,opt,name=numbers" json:"numbers,omitempty"`
+	Numbers       []byte   `protobuf:"bytes,2,opt,name=numbers" json:"numbers,omitempty"`
+	OldValues     [][]byte `protobuf:"bytes,3,rep,name=old_values,json=oldValues" json:"old_values,omitempty"` // one for each line whose kind keeps a value; see journal.Line.Old
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2323,6 +2324,13 @@ func (x *JournalLines) GetTemplates() []*JournalTemplate {
 func (x *JournalLines) GetNumbers() []byte {
 	if x != nil {
 		return x.Numbers
+	}
+	return nil
+}
+
+func (x *JournalLines) GetOldValues() [][]byte {
+	if x != nil {
+		return x.OldValues
 	}
 	return nil
 }
@@ -2435,13 +2443,14 @@ func (x *JournalPart) GetPrefixes() [][]byte {
 
 // JournalState summarizes the journal of one pact.
 type JournalState struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	Bytes            int64                  `protobuf:"varint,1,opt,name=bytes" json:"bytes,omitempty"`                                               // the sum over its JournalParts
-	Parts            uint64                 `protobuf:"varint,2,opt,name=parts" json:"parts,omitempty"`                                               // the number of JournalParts ever written
-	FirstUnindexed   uint64                 `protobuf:"varint,3,opt,name=first_unindexed,json=firstUnindexed" json:"first_unindexed,omitempty"`       // the number of the first page that no index covers
-	UnindexedRecords uint64                 `protobuf:"varint,4,opt,name=unindexed_records,json=unindexedRecords" json:"unindexed_records,omitempty"` // the sum over the pages from that one on
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Bytes                int64                  `protobuf:"varint,1,opt,name=bytes" json:"bytes,omitempty"`                                                               // the sum over its JournalParts
+	Parts                uint64                 `protobuf:"varint,2,opt,name=parts" json:"parts,omitempty"`                                                               // the number of JournalParts ever written
+	FirstUnindexed       uint64                 `protobuf:"varint,3,opt,name=first_unindexed,json=firstUnindexed" json:"first_unindexed,omitempty"`                       // the number of the first page that no index covers
+	UnindexedRecords     uint64                 `protobuf:"varint,4,opt,name=unindexed_records,json=unindexedRecords" json:"unindexed_records,omitempty"`                 // the sum over the pages from that one on
+	OldValuesSinceMillis int64                  `protobuf:"varint,5,opt,name=old_values_since_millis,json=oldValuesSinceMillis" json:"old_values_since_millis,omitempty"` // the journal has every value that was replaced from this time on
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *JournalState) Reset() {
@@ -2502,6 +2511,13 @@ func (x *JournalState) GetUnindexedRecords() uint64 {
 	return 0
 }
 
+func (x *JournalState) GetOldValuesSinceMillis() int64 {
+	if x != nil {
+		return x.OldValuesSinceMillis
+	}
+	return 0
+}
+
 // JournalTemplate is what similar lines of a JournalPage have in common. It contains no field values.
 type JournalTemplate struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2515,6 +2531,7 @@ type JournalTemplate struct {
 	Binding       uint32                 `protobuf:"varint,8,opt,name=binding" json:"binding,omitempty"`                                  // revision of the binding that was applied
 	Code          string                 `protobuf:"bytes,9,opt,name=code" json:"code,omitempty"`                                         // of a hold, refusal or fault
 	Note          string                 `protobuf:"bytes,10,opt,name=note" json:"note,omitempty"`
+	Type          string                 `protobuf:"bytes,11,opt,name=type" json:"type,omitempty"` // of the record; set only for a replaced version
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2615,6 +2632,13 @@ func (x *JournalTemplate) GetCode() string {
 func (x *JournalTemplate) GetNote() string {
 	if x != nil {
 		return x.Note
+	}
+	return ""
+}
+
+func (x *JournalTemplate) GetType() string {
+	if x != nil {
+		return x.Type
 	}
 	return ""
 }
@@ -2891,14 +2915,18 @@ func (x *BoundSystem) GetSource() *OriginSource {
 
 // Undo is a set of fields that an operator reverted together.
 type Undo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Number        uint64                 `protobuf:"varint,1,opt,name=number" json:"number,omitempty"` // increasing from 1
-	AtMillis      int64                  `protobuf:"varint,2,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"`
-	By            string                 `protobuf:"bytes,3,opt,name=by" json:"by,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason" json:"reason,omitempty"`
-	Selection     string                 `protobuf:"bytes,5,opt,name=selection" json:"selection,omitempty"` // describes the selected edits
-	Pact          string                 `protobuf:"bytes,6,opt,name=pact" json:"pact,omitempty"`
-	Items         []*UndoItem            `protobuf:"bytes,7,rep,name=items" json:"items,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Number    uint64                 `protobuf:"varint,1,opt,name=number" json:"number,omitempty"` // increasing from 1
+	AtMillis  int64                  `protobuf:"varint,2,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"`
+	By        string                 `protobuf:"bytes,3,opt,name=by" json:"by,omitempty"`
+	Reason    string                 `protobuf:"bytes,4,opt,name=reason" json:"reason,omitempty"`
+	Selection string                 `protobuf:"bytes,5,opt,name=selection" json:"selection,omitempty"` // describes the selected edits
+	Pact      string                 `protobuf:"bytes,6,opt,name=pact" json:"pact,omitempty"`
+	Items     []*UndoItem            `protobuf:"bytes,7,rep,name=items" json:"items,omitempty"`
+	// The undo's ops are the restorations from first_op up to the sequence number last_seq.
+	FirstOp       *OpID  `protobuf:"bytes,8,opt,name=first_op,json=firstOp" json:"first_op,omitempty"`
+	LastSeq       uint64 `protobuf:"varint,9,opt,name=last_seq,json=lastSeq" json:"last_seq,omitempty"`
+	Changes       uint64 `protobuf:"varint,10,opt,name=changes" json:"changes,omitempty"` // the reverted fields and records; if it is 0, items has one for each
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2982,13 +3010,31 @@ func (x *Undo) GetItems() []*UndoItem {
 	return nil
 }
 
-// UndoItem is one reverted field.
+func (x *Undo) GetFirstOp() *OpID {
+	if x != nil {
+		return x.FirstOp
+	}
+	return nil
+}
+
+func (x *Undo) GetLastSeq() uint64 {
+	if x != nil {
+		return x.LastSeq
+	}
+	return 0
+}
+
+func (x *Undo) GetChanges() uint64 {
+	if x != nil {
+		return x.Changes
+	}
+	return 0
+}
+
+// UndoItem is a record that the selection of an Undo may name.
 type UndoItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Record        []byte                 `protobuf:"bytes,1,opt,name=record" json:"record,omitempty"`
-	Field         string                 `protobuf:"bytes,2,opt,name=field" json:"field,omitempty"`
-	Reverted      *OpID                  `protobuf:"bytes,3,opt,name=reverted" json:"reverted,omitempty"` // the op that was undone
-	Op            *OpID                  `protobuf:"bytes,4,opt,name=op" json:"op,omitempty"`             // the op that undid it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3026,27 +3072,6 @@ func (*UndoItem) Descriptor() ([]byte, []int) {
 func (x *UndoItem) GetRecord() []byte {
 	if x != nil {
 		return x.Record
-	}
-	return nil
-}
-
-func (x *UndoItem) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *UndoItem) GetReverted() *OpID {
-	if x != nil {
-		return x.Reverted
-	}
-	return nil
-}
-
-func (x *UndoItem) GetOp() *OpID {
-	if x != nil {
-		return x.Op
 	}
 	return nil
 }
@@ -3377,21 +3402,24 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\vJournalPage\x12\x1b\n" +
 	"\tat_millis\x18\x01 \x01(\x03R\batMillis\x12\x18\n" +
 	"\arecords\x18\x02 \x01(\fR\arecords\x12\x14\n" +
-	"\x05lines\x18\x03 \x01(\fR\x05lines\"i\n" +
+	"\x05lines\x18\x03 \x01(\fR\x05lines\"\x88\x01\n" +
 	"\fJournalLines\x12?\n" +
 	"\ttemplates\x18\x01 \x03(\v2!.entente.agent.v1.JournalTemplateR\ttemplates\x12\x18\n" +
-	"\anumbers\x18\x02 \x01(\fR\anumbers\"D\n" +
+	"\anumbers\x18\x02 \x01(\fR\anumbers\x12\x1d\n" +
+	"\n" +
+	"old_values\x18\x03 \x03(\fR\toldValues\"D\n" +
 	"\fJournalIndex\x12\x16\n" +
 	"\x06hashes\x18\x01 \x03(\aR\x06hashes\x12\x1c\n" +
 	"\tdistances\x18\x02 \x03(\x04R\tdistances\"?\n" +
 	"\vJournalPart\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1a\n" +
-	"\bprefixes\x18\x02 \x03(\fR\bprefixes\"\x90\x01\n" +
+	"\bprefixes\x18\x02 \x03(\fR\bprefixes\"\xc7\x01\n" +
 	"\fJournalState\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x04R\x05parts\x12'\n" +
 	"\x0ffirst_unindexed\x18\x03 \x01(\x04R\x0efirstUnindexed\x12+\n" +
-	"\x11unindexed_records\x18\x04 \x01(\x04R\x10unindexedRecords\"\xa0\x02\n" +
+	"\x11unindexed_records\x18\x04 \x01(\x04R\x10unindexedRecords\x125\n" +
+	"\x17old_values_since_millis\x18\x05 \x01(\x03R\x14oldValuesSinceMillis\"\xb4\x02\n" +
 	"\x0fJournalTemplate\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x14\n" +
@@ -3403,7 +3431,8 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\abinding\x18\b \x01(\rR\abinding\x12\x12\n" +
 	"\x04code\x18\t \x01(\tR\x04code\x12\x12\n" +
 	"\x04note\x18\n" +
-	" \x01(\tR\x04note\"\xc9\x01\n" +
+	" \x01(\tR\x04note\x12\x12\n" +
+	"\x04type\x18\v \x01(\tR\x04type\"\xc9\x01\n" +
 	"\x0eBindingVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\rR\brevision\x12\x1b\n" +
@@ -3423,7 +3452,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
 	"\x06behind\x18\x02 \x01(\bR\x06behind\x12\x18\n" +
 	"\alineage\x18\x03 \x01(\tR\alineage\x126\n" +
-	"\x06source\x18\x04 \x01(\v2\x1e.entente.agent.v1.OriginSourceR\x06source\"\xc7\x01\n" +
+	"\x06source\x18\x04 \x01(\v2\x1e.entente.agent.v1.OriginSourceR\x06source\"\xaf\x02\n" +
 	"\x04Undo\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1b\n" +
 	"\tat_millis\x18\x02 \x01(\x03R\batMillis\x12\x0e\n" +
@@ -3431,12 +3460,13 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1c\n" +
 	"\tselection\x18\x05 \x01(\tR\tselection\x12\x12\n" +
 	"\x04pact\x18\x06 \x01(\tR\x04pact\x120\n" +
-	"\x05items\x18\a \x03(\v2\x1a.entente.agent.v1.UndoItemR\x05items\"\x94\x01\n" +
+	"\x05items\x18\a \x03(\v2\x1a.entente.agent.v1.UndoItemR\x05items\x121\n" +
+	"\bfirst_op\x18\b \x01(\v2\x16.entente.agent.v1.OpIDR\afirstOp\x12\x19\n" +
+	"\blast_seq\x18\t \x01(\x04R\alastSeq\x12\x18\n" +
+	"\achanges\x18\n" +
+	" \x01(\x04R\achanges\"(\n" +
 	"\bUndoItem\x12\x16\n" +
-	"\x06record\x18\x01 \x01(\fR\x06record\x12\x14\n" +
-	"\x05field\x18\x02 \x01(\tR\x05field\x122\n" +
-	"\breverted\x18\x03 \x01(\v2\x16.entente.agent.v1.OpIDR\breverted\x12&\n" +
-	"\x02op\x18\x04 \x01(\v2\x16.entente.agent.v1.OpIDR\x02opBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\x06record\x18\x01 \x01(\fR\x06recordJ\x04\b\x02\x10\x05BGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_agent_v1_store_proto_rawDescOnce sync.Once
@@ -3529,15 +3559,14 @@ var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	44, // 25: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
 	20, // 26: entente.agent.v1.BoundSystem.source:type_name -> entente.agent.v1.OriginSource
 	40, // 27: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	44, // 28: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	44, // 29: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	44, // 30: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
-	46, // 31: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
-	32, // [32:32] is the sub-list for method output_type
-	32, // [32:32] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	44, // 28: entente.agent.v1.Undo.first_op:type_name -> entente.agent.v1.OpID
+	44, // 29: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
+	46, // 30: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
+	31, // [31:31] is the sub-list for method output_type
+	31, // [31:31] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
