@@ -41,6 +41,9 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	if err := pipeline.UpdateCommandStart(t, e.System); err != nil {
 		return err
 	}
+	if err := links.NoteTableLoaded(t, e.System); err != nil {
+		return err
+	}
 	st, err := waits.LoadSystemState(t.Tx, e.System)
 	if err != nil {
 		return err

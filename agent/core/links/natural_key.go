@@ -255,6 +255,15 @@ func pollInitialScan(t *txn.Txn, system string) (bool, error) {
 	return true, waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.InitialScanDone = true })
 }
 
+// NoteTableLoaded stores that the rows of a table's first listing have been read, if they have. It must precede the items of each
+// listing, so that a later row never counts as older than the sync.
+func NoteTableLoaded(t *txn.Txn, system string) (err error) {
+	if p := t.PactOf(system); p != nil && p.PrimaryKey {
+		_, err = pollInitialScan(t, system)
+	}
+	return err
+}
+
 // ForgetUnlinked removes an unlinked local record from the natural key index, because it no longer
 // exists or is about to be shared.
 func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {

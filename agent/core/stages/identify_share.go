@@ -124,9 +124,19 @@ func share(p *IdentifyInput) {
 	if p.Rec.Created.IsZero() && !p.Pact.PrimaryKey { // a later sync must not take the record for one that was entered again
 		created.Class = crdt.EvidencePoll
 	}
-	old := p.Local.Existing || p.Local.Selected || p.Backfill || !p.State.InitialScanDone
-	p.Do(plan.EmitAfter{Op: &plan.Op{Key: p.Key(crdt.FieldLifecycle), Value: life.Value(), Ahead: p.ClockAhead, When: created, Old: old}})
+	p.Do(plan.EmitAfter{Op: &plan.Op{Key: p.Key(crdt.FieldLifecycle), Value: life.Value(), Ahead: p.ClockAhead, When: created, Old: !isNewRecord(p)}})
 	reportShared(p.Planner)
+}
+
+// isNewRecord reports whether the record being shared is known to have been added to its system since the sync began.
+func isNewRecord(p *IdentifyInput) bool {
+	switch {
+	case p.Local.Existing, p.Local.Selected, p.Backfill:
+		return false
+	case p.Rec.Created.IsZero():
+		return p.State.InitialScanDone
+	}
+	return model.Millis(p.Rec.Created)-p.ClockAhead.Milliseconds() >= p.Times.GetConnectedMillis()
 }
 
 // markBackfill tells the other sites that the record being shared is old, by setting its backfill register. It does nothing if a

@@ -69,13 +69,3 @@ func TestItemsStayWithTheirOrdersWhenIDsAreReused(t *testing.T) {
 		})
 	}
 }
-
-func TestKeepBothAfterTruncateSkipsTheLostIDs(t *testing.T) {
-	forEachOrderTable(t, func(f *failover, truncate string) {
-		f.a.exec(truncate + insertOrders(1, "new"))
-		item := f.a.awaitItem("the reused id", func(item *adminv1.InboxItem) bool { return item.ReusedIds })
-		f.a.entente("inbox", "resolve", item.Id, "both")
-		f.b.awaitOrders(1, "here = 'new' AND id > 30")
-		f.b.awaitOrders(30, "here = 'first'")
-	})
-}

@@ -58,7 +58,7 @@ func TestUndoPutsRowsBack(t *testing.T) {
 		after := s.b.contents(s.tables, false)
 		planned := s.a.previewUndo("--since", since)
 		if planned.KeptRecords != 3 || planned.RestoredRecords != 101 || planned.Records != 2500 || len(planned.Fields) != 2000 {
-			s.t.Fatalf("preview: %.2000v", planned)
+			s.t.Fatalf("preview: %d kept, %d restored, %d records, %d shown", planned.KeptRecords, planned.RestoredRecords, planned.Records, len(planned.Fields))
 		}
 
 		done := s.a.undo("--since", since, "--delete-new")
@@ -123,7 +123,8 @@ func TestRandomAccidentsAreTakenBack(t *testing.T) {
 			s.tables = s.a.tables()
 			onOneAgent(s.a, s.b, "")
 			s.sync("first load", "")
-			s.b.administer("CREATE TABLE invoices (item integer REFERENCES items (id) ON DELETE CASCADE); INSERT INTO invoices VALUES (1), (2);")
+			s.b.administer("CREATE TABLE invoices (item integer REFERENCES items (id) ON DELETE CASCADE); " +
+				"INSERT INTO invoices VALUES (1), (2); GRANT SELECT ON invoices TO PUBLIC;")
 			for round := range 8 {
 				stage := fmt.Sprintf("seed %d, round %d", *accidentSeed, round)
 				for i := range 5 {
