@@ -28,7 +28,7 @@ func keepReplacedByOwn(t *txn.Txn, op *crdt.Op, edit *plan.Op) error {
 	}
 	// A stage appends all its ops before it publishes the first.
 	if i := slices.IndexFunc(before.Pending, func(e *outbox.Entry) bool { return e.Op.ID() == op.ID() }); i >= 0 {
-		before.Pending = before.Pending[:i]
+		op, before.Pending = &before.Pending[i].Op, before.Pending[:i] // only the outbox's op has its value
 	}
 	if life := before.Desired(crdt.FieldLifecycle); life.IsZero() && isFirstValue(t, op.Key) {
 		return nil
