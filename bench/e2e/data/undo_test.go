@@ -141,6 +141,7 @@ func TestRandomAccidentsAreTakenBack(t *testing.T) {
 				s.a.wantContents(stage, s.tables, oracle.contents(s.tables, false))
 				s.b.awaitCount(2, "invoices")
 			}
+			s.b.administer("DROP TABLE invoices") // a verification names a table that it cannot compare
 			s.a.agent.CheckInSync()
 		})
 	}
