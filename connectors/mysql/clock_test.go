@@ -9,7 +9,7 @@ import (
 
 func TestTimeOfAnEvent(t *testing.T) {
 	second := time.Unix(1_800_000_000, 0) // on the agent's clock, which is an hour behind
-	after := func(millis time.Duration) time.Time { return second.Add(millis * time.Millisecond) }
+	after := func(millis int) time.Time { return second.Add(time.Duration(millis) * time.Millisecond) }
 	rows := &replication.BinlogEvent{Header: &replication.EventHeader{Timestamp: 1_800_003_600}}
 	for name, tc := range map[string]struct {
 		committedMicros uint64

@@ -17,12 +17,30 @@ import (
 func TestEachColumnHasTheTimeOfItsEntry(t *testing.T) {
 	var columns, sets []string
 	for _, c := range [][3]string{
-		{"i", "int", "-5"}, {"u", "bigint unsigned", "18446744073709551615"}, {"z", "int zerofill", "7"}, {"flag", "boolean", "true"},
-		{"price", "decimal(10,2)", "-0.5"}, {"whole", "decimal(12,0)", "1000000001"}, {"f", "float", "1.1"}, {"d", "double", "1e20"}, {"bits", "bit(9)", "257"},
-		{"v", "varchar(9)", "'Zoë'"}, {"blank", "varchar(9)", "''"}, {"c", "char(5)", "'a '"}, {"latin", "text CHARACTER SET latin1", "'Zoë'"},
-		{"b", "binary(4)", "'a'"}, {"data", "blob", "x'00ff'"}, {"e", "enum('x','y')", "'y'"}, {"s", "set('x','y')", "'x,y'"}, {"j", "json", `'{"a":  1}'`},
-		{"day", "date", "'2026-01-02'"}, {"wall", "datetime(3)", "'2026-01-02 03:04:05'"}, {"ts", "timestamp NULL", "'2026-01-02 03:04:05'"},
-		{"span", "time(2)", "'-01:02:03'"}, {"y", "year", "2026"}, {"cleared", "int DEFAULT 1", "NULL"},
+		{"i", "int", "-5"},
+		{"u", "bigint unsigned", "18446744073709551615"},
+		{"z", "int zerofill", "7"},
+		{"flag", "boolean", "true"},
+		{"price", "decimal(10,2)", "-0.5"},
+		{"whole", "decimal(12,0)", "1000000001"},
+		{"f", "float", "1.1"},
+		{"d", "double", "1e20"},
+		{"bits", "bit(9)", "257"},
+		{"v", "varchar(9)", "'Zoë'"},
+		{"blank", "varchar(9)", "''"},
+		{"c", "char(5)", "'a '"},
+		{"latin", "text CHARACTER SET latin1", "'Zoë'"},
+		{"b", "binary(4)", "'a'"},
+		{"data", "blob", "x'00ff'"},
+		{"e", "enum('x','y')", "'y'"},
+		{"s", "set('x','y')", "'x,y'"},
+		{"j", "json", `'{"a":  1}'`},
+		{"day", "date", "'2026-01-02'"},
+		{"wall", "datetime(3)", "'2026-01-02 03:04:05'"},
+		{"ts", "timestamp NULL", "'2026-01-02 03:04:05'"},
+		{"span", "time(2)", "'-01:02:03'"},
+		{"y", "year", "2026"},
+		{"cleared", "int DEFAULT 1", "NULL"},
 	} {
 		columns, sets = append(columns, c[0]+" "+c[1]), append(sets, c[0]+" = "+c[2])
 	}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	agentstore "github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/formattest"
@@ -27,19 +26,6 @@ func TestMessagesArePinned(t *testing.T) {
 	formattest.Pin(t, "hub-rows", store.Format, formattest.Schema(storagev1.File_entente_storage_v1_storage_proto)...)
 	formattest.Pin(t, "hub-log", int(command.CurrentFeatureVersion), formattest.Schema(storagev1.File_entente_storage_v1_log_proto)...)
 	formattest.Pin(t, "batch", crdt.OpFormat, formattest.Schema(batchv1.File_entente_batch_v1_batch_proto)...)
-}
-
-// The manual lets users go back to 0.3 by changing the number in the file FORMAT.
-func TestAgentRowsAreThoseOfTheLastRelease(t *testing.T) {
-	for _, name := range []string{"store/table/messages", "store/table/tables", "store/localfeed/records", "core/intents/intents"} {
-		dir, name := filepath.Split(name)
-		pinned := func(format int) string {
-			return rig.ReadFile(t, rig.Root(t, "agent", dir, "testdata", "formats", fmt.Sprintf("%s-%d.txt", name, format)))
-		}
-		if pinned(5) != pinned(agentstore.Format) {
-			t.Errorf("the agent's %s have changed since 0.3; let \"Roll back\" in docs/operate/upgrade.md use the saved store, and delete this test", name)
-		}
-	}
 }
 
 // Without this test, one could change an encoding and rewrite its file.

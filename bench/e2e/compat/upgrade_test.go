@@ -28,20 +28,13 @@ func TestUpgradeWithKillsAndRollback(t *testing.T) {
 			awaitOutput(t, w.acme, "draft", "record", "trace", "jira:"+key(w.own.left, talk), "--field", "title", "--json")
 		}
 
-		// One can go back to 0.2 only while nothing has synced, so that upgrade is tried with everything paused.
-		var flags []string
-		if old.isV02() {
-			flags = []string{"--paused"}
-		}
+		// One can go back only while nothing has synced, so the upgrade is tried with everything paused.
 		install(present, w.acme, w.globex)
-		killDuringUpgrade(t, w.acme, append([]string{"up"}, flags...)...)
-		killDuringUpgrade(t, w.globex, append([]string{"up"}, flags...)...)
-		w.acme.Up(flags...)
-		w.globex.Up(flags...)
+		killDuringUpgrade(t, w.acme, "up", "--paused")
+		killDuringUpgrade(t, w.globex, "up", "--paused")
+		w.acme.Up("--paused")
+		w.globex.Up("--paused")
 		checkKept()
-		if !old.isV02() {
-			w.work("2", w.own, w.partner)
-		}
 		w.partner.left.Comment(key(w.partner.left, talk), "meanwhile-2")
 		w.stop()
 
