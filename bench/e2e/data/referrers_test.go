@@ -170,15 +170,6 @@ func TestChangedKeyKeepsWhatOnlyTheReceiverHas(t *testing.T) {
 	})
 }
 
-func TestChangeOfAllKeysIsNoMassDelete(t *testing.T) {
-	forEachOrderTable(t, func(f *failover, _ string) {
-		f.a.exec("UPDATE orders SET id = id + 1000")
-		f.b.awaitOrders(30, "id > 1000")
-		f.b.awaitOrders(30, "true")
-		f.a.awaitNoHolds()
-	})
-}
-
 func TestChangedKeyWaitsWithoutALog(t *testing.T) {
 	t.Parallel()
 	forEachPair(t, [][2]string{{sqlite, sqlite}}, func(t *testing.T, a, b *site) {

@@ -70,3 +70,12 @@ func TestGuardCoversARowThatEntenteHasInsertedAgain(t *testing.T) {
 		f.wantInSync()
 	})
 }
+
+func TestChangeOfAllKeysIsNoMassDelete(t *testing.T) {
+	forEachOrderTable(t, func(f *failover, _ string) {
+		f.a.exec("UPDATE orders SET id = id + 1000")
+		f.b.awaitOrders(30, "id > 1000")
+		f.b.awaitOrders(30, "true")
+		f.a.awaitNoHolds()
+	})
+}
