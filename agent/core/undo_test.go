@@ -1,10 +1,12 @@
 package core_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -178,5 +180,26 @@ func TestRestoredConflictHasTheStatusThatWasEntered(t *testing.T) {
 		w.runUntilIdle()
 		acme.wantField(a, "status", "waiting")
 		globex.wantField(b, "status", "open")
+	}
+}
+
+func TestRedactedTextIsNotKeptForAnUndo(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, a, _ := newSharedTicket(t, nil)
+	for _, text := range []string{"log in with the password hunter2x9", "log in with the password ********"} {
+		acme.edit(a, "description", text)
+		w.runUntilIdle()
+	}
+	for _, s := range []*site{acme, globex} {
+		var kept []string
+		s.view(func(tx store.Tx) error {
+			return journal.ScanOldValuesSince(tx, "ops", 0, func(v journal.OldValue) error {
+				kept = append(kept, v.Old)
+				return nil
+			})
+		})
+		if all := strings.Join(kept, " "); !strings.Contains(all, "smokes") || strings.Contains(all, "hunter2x9") {
+			t.Errorf("%s keeps %q", s.name, all)
+		}
 	}
 }

@@ -31,7 +31,8 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 	if t.PactOf(system) == nil { // the binding was removed while the write was in flight
 		return loseResult(t, system, in)
 	}
-	if len(e.Deleted) > 0 { // no other copy of the row's unsynced columns exists
+	// No other copy of a deleted row's unsynced columns exists.
+	if len(e.Deleted) > 0 && (e.Fault == nil || e.Fault.Class == connectors.ClassAmbiguous) {
 		key := plan.RegisterKey(t.PactOf(system), in.Record, crdt.FieldLifecycle)
 		record.KeepLocals(t, system, key, in.Fields.Get(crdt.FieldLifecycle).Version.ID, shadow.ValuesOf(shadow.TupleFrom(e.Deleted)))
 	}

@@ -121,13 +121,18 @@ func (s *UndoService) applyBatch(u *journal.Undo, batch []*revert) error {
 	if err != nil {
 		return err
 	}
+	var results []effect.CommandResult
 	for _, e := range effects {
-		result, ok := e.(effect.CommandResult) // there is one for each command, in order
-		if !ok {
-			continue
+		if result, ok := e.(effect.CommandResult); ok {
+			results = append(results, result)
 		}
-		r := batch[0]
-		if batch, r.code, r.done = batch[1:], result.Refusal.Code, result.Op; r.code != "" {
+	}
+	if len(results) != len(batch) { // the engine has split a step that was too large
+		return adminrpc.Unavailablef(effect.RefusedBusy, "the undo has stopped, because the outcome of %d changes is unknown", len(batch)).
+			WithHint("preview it again, and confirm the changes that remain")
+	}
+	for i, r := range batch {
+		if r.code, r.done = results[i].Refusal.Code, results[i].Op; r.code != "" {
 			continue
 		}
 		if u.Changes++; u.FirstOp.IsZero() || r.done.Seq < u.FirstOp.Seq {

@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -32,7 +33,7 @@ import (
 const (
 	codeEntry      = "undo.entry"            // comments and other entries are never reverted
 	codeBaseline   = "undo.counter_baseline" // the version is a counter's baseline, or older than it
-	codeUnreadable = "undo.unreadable"       // the old value could not be decrypted, or was erased
+	codeUnreadable = "undo.unreadable"       // the old value could not be decrypted, or was erased or redacted
 	codeNewRecord  = "undo.new_record"
 )
 
@@ -123,6 +124,11 @@ func (s *UndoService) planRecord(tx store.Tx, sel *selection, id crdt.RecordID, 
 	if err != nil {
 		return nil, err
 	}
+	if whole != nil && whole.kind == adminv1.UndoField_KIND_NEW_RECORD && whole.code == "" {
+		if whole.code, err = checkUnedited(tx, &life, edits); err != nil {
+			return nil, err
+		}
+	}
 	if whole != nil && sel.req.Field == "" {
 		reverts = append(reverts, *whole)
 	}
@@ -145,11 +151,30 @@ func (s *UndoService) planRecord(tx store.Tx, sel *selection, id crdt.RecordID, 
 	return reverts, nil
 }
 
+// checkUnedited returns the code for a new record that has an edit besides the selected edits, or else "". Such a record is not deleted.
+func checkUnedited(tx store.Tx, life *crdt.Register, selected []*journal.Line) (code string, err error) {
+	registers, err := localfeed.OfRecord(tx, life.Op.Key)
+	for i := range registers {
+		r := &registers[i]
+		// The first values of a record precede its lifecycle in the feed.
+		isLater := r.Origin.Epoch != life.Origin.Epoch || r.Origin.Offset > life.Origin.Offset
+		isSelected := slices.ContainsFunc(selected, func(l *journal.Line) bool { return l.Op == r.Op.ID() })
+		if isLater && !isSelected && !r.Op.Key.Field.Reserved() && !rules.IsRestoration(&r.Op) {
+			code = effect.RefusedFieldChanged
+		}
+	}
+	return code, err
+}
+
 // firstOfRun returns the earliest of the edits that have led without a gap to the version current, or nil if no edit made current.
+// It passes over a lifecycle that has changed nothing.
 func firstOfRun(edits []*journal.Line, current crdt.OpID) (first *journal.Line) {
 	for _, l := range slices.Backward(edits) {
-		if l.Op == current {
-			first, current = l, l.Base
+		if l.Op != current {
+			continue
+		}
+		if current = l.Base; l.Field != crdt.FieldLifecycle || l.Code != "" {
+			first = l
 		}
 	}
 	return first
@@ -204,10 +229,12 @@ func (s *UndoService) planField(tx store.Tx, sel *selection, key crdt.Key, edits
 	// Equal choices may still stand for different statuses of a system, unless an undo has restored these.
 	mayDiffer := run != nil && field != nil && field.Type == pact.TypeEnum && !rules.IsRestoration(&current.Op)
 	_, isBaseline := key.Field.BaselineOf()
+	// An earlier version may have the words that a redaction has removed.
+	isRedaction := func(l *journal.Line) bool { return l.Old == "" && field != nil && field.Type == pact.TypeRichText }
 	switch r.earlier, r.previous = first.Base, previous; {
 	case isBaseline:
 		r.code = codeBaseline
-	case unreadable != nil:
+	case unreadable != nil, slices.ContainsFunc(edits, isRedaction):
 		r.code = codeUnreadable
 	case now.Equal(previous) && !mayDiffer:
 		return nil, nil

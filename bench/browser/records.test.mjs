@@ -51,9 +51,9 @@ test('an administrator finds a record, reads its history and changes it', async 
   await demo.awaitTicket('acme', { key: acme.key, title: 'A mistake' });
   await tab.open(tab.link('Show all'));
   await tab.open(tab.button('Undo this edit'));
-  await tab.see('1 field of 1 can be reverted');
+  await tab.see('1 change of 1 can be reverted');
   await tab.inspect('record-undo-preview');
-  await tab.open(tab.button('Revert 1 field'));
+  await tab.open(tab.button(/^Undo these changes/));
   await demo.awaitTicket('globex', { key: globex.key, title: 'Checkout total ignores the discount code' });
 
   await tab.open(tab.button('Check now'));
@@ -123,10 +123,8 @@ test('hostile text is inert, and a stale undo is refused', async (t) => {
   await inspect('record-undo-hostile');
   await retitle(hostile + '!');
   await tab.type(tab.field('Reason'), hostile);
-  await tab.open(tab.button(/^Revert \d/));
-  await tab.see('Nothing was changed');
-  await tab.open(tab.button(/^Revert \d/));
-  await tab.see(/Reverted \d/);
+  await tab.open(tab.button(/^Undo these changes/));
+  await tab.see(/Reverted \d.* and skipped [1-9]/); // the later edit stays
 
   await tab.goto('/audit');
   await inspect('audit-hostile');

@@ -350,6 +350,10 @@ func OversizeFallback(ev Event) Event {
 			e.Record = nil // the record is read in a separate step
 			return e
 		}
+		if e.Deleted != nil {
+			e.Deleted = nil // an undo brings back only the synced columns
+			return e
+		}
 	}
 	return nil
 }

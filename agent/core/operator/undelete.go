@@ -63,6 +63,13 @@ func undelete(t *txn.Txn, p *pact.Pact, id crdt.RecordID, referrers []crdt.Recor
 	} else if taken {
 		return effect.Refuse(effect.RefusedAlreadyLinked, "another row has the primary key of the deleted row now"), nil
 	}
+	subscriptions, err := findSubscriptions(t, p, id)
+	if err != nil {
+		return none, err
+	}
+	if slices.ContainsFunc(subscriptions, func(r crdt.Register) bool { f, _ := p.FieldForKey(r.Op.Key); return !f.MayWrite(t.Config.Site) }) {
+		return effect.Refuse(effect.RefusedUnsubscribed, "the record would subscribe a person again, and only the partner may change that consent"), nil
+	}
 	// The ops of the targets go first, so that a partner does not try to create the record without them.
 	if err := undeleteTargets(t, systems[0], id, referrers); err != nil {
 		return none, err
@@ -81,12 +88,27 @@ func undelete(t *txn.Txn, p *pact.Pact, id crdt.RecordID, referrers []crdt.Recor
 	if !ok {
 		return effect.Refuse("stamp.exhausted", "the delete has the highest possible stamp and cannot be replaced"), nil
 	}
-	for _, system := range systems {
-		if err := pipeline.Run(t, system, id, func(p *plan.FieldPlanner) { lifecycle.Recreate(p.Planner) }); err != nil {
-			return none, err
+	return effect.CommandResult{Op: live.ID}, recreate(t, systems, &life.Op, subscriptions)
+}
+
+// recreate has the systems create a record again whose delete was undone. It first empties the record's subscriptions, so that the
+// new copies subscribe nobody.
+func recreate(t *txn.Txn, systems []string, deleteOp *crdt.Op, subscriptions []crdt.Register) error {
+	for i := range subscriptions {
+		empty := &plan.Op{Key: subscriptions[i].Op.Key, When: plan.EditTime{Class: crdt.EvidenceCommit}, Restores: true}
+		if err := record.Overwrite(t, systems[0], &subscriptions[i], empty); err != nil {
+			return err
 		}
 	}
-	return effect.CommandResult{Op: live.ID}, nil
+	for _, system := range systems {
+		if err := keepSentColumns(t, system, deleteOp); err != nil {
+			return err
+		}
+		if err := pipeline.Run(t, system, deleteOp.Key.Record, func(p *plan.FieldPlanner) { lifecycle.Recreate(p.Planner) }); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // undeleteTargets brings back the deleted records that the shared record id refers to in a system. A target that cannot come back

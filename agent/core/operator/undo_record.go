@@ -11,9 +11,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/crdt/value"
 )
 
 // This file undoes the delete or the creation of a whole record.
@@ -57,30 +57,49 @@ func undoLifecycle(t *txn.Txn, p *pact.Pact, e event.UndoCommand) (result effect
 		return result, err
 	}
 	t.AddJournalLine(p.Name, e.Record, journal.Line{Kind: journal.Undone, Field: crdt.FieldLifecycle, Op: result.Op, Base: e.Op, Note: e.Note})
-	if life.Op.ID() == e.Op && !deleted {
-		return result, nil
-	}
-	return result, dropSubscriptions(t, p, e.Record)
+	return result, nil
 }
 
-// dropSubscriptions empties each consent of a record that says "subscribed", so that its new copies subscribe nobody.
-func dropSubscriptions(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
+// findSubscriptions returns the consents of a record that say "subscribed".
+func findSubscriptions(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (found []crdt.Register, err error) {
 	for i := range p.Fields {
-		if f := &p.Fields[i]; f.Type != pact.TypeConsent || !f.MayWrite(t.Config.Site) {
+		if p.Fields[i].Type != pact.TypeConsent {
 			continue
 		}
-		key := plan.RegisterKey(p, id, p.Fields[i].Name)
-		r, err := t.DesiredRegister(key)
+		r, err := t.DesiredRegister(plan.RegisterKey(p, id, p.Fields[i].Name))
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if v, _ := txn.ReadableValue(t, p, &r); !Subscribes(p, key, v) {
-			continue
-		}
-		if err := record.Overwrite(t, t.SystemsFor(p.Name, p.Record)[0], &r, plan.PolledOp(key, value.Null())); err != nil {
-			return err
+		if v, _ := txn.ReadableValue(t, p, &r); Subscribes(p, r.Op.Key, v) {
+			found = append(found, r)
 		}
 	}
+	return found, nil
+}
+
+// keepSentColumns keeps the columns that a table only sends, so that a row which a user has deleted there gets them back. life is
+// the delete. If the agent has deleted the row, the journal has all its columns already.
+func keepSentColumns(t *txn.Txn, system string, life *crdt.Op) error {
+	b := t.BindingOf(system)
+	onlySends := func(f crdt.Field) bool { return !b.Receives(f) }
+	if !t.Config.Systems[system].Capabilities.Table || !slices.ContainsFunc(b.Fields(), onlySends) {
+		return nil
+	}
+	sh, err := t.LoadShadow(system, life.Key.Record)
+	if err != nil || sh == nil {
+		return err
+	}
+	kept, err := journal.LocalValues(t.Tx, system, life.Key, life.ID())
+	if err != nil || kept != "" {
+		return err
+	}
+	columns, rc := model.Tuple{}, record.NewContext(t, system)
+	for _, f := range b.Fields() {
+		if onlySends(f) && plan.KeepsLocals(&t.Env, rc, f) {
+			columns.SetAll(sh.Field(f).Observed.Tuple())
+		}
+	}
+	record.KeepLocals(t, system, life.Key, life.ID(), shadow.ValuesOf(columns))
 	return nil
 }
 

@@ -73,9 +73,7 @@ func keepReplaced(t *txn.Txn, op *crdt.Op, old *crdt.Register, by string) {
 	key := op.Key
 	l := journal.Line{Kind: journal.Replaced, Type: key.Type, Field: key.Field, Op: op.ID(), Base: old.Op.ID(), Stamp: op.Stamp, Binding: op.Binding, By: by}
 	if key.Field == crdt.FieldLifecycle {
-		if l.Code = lifecycleChange(old, &crdt.Register{Op: *op}); l.Code == "" {
-			return
-		}
+		l.Code = lifecycleChange(old, &crdt.Register{Op: *op})
 	} else if key.Type == t.Config.View(key.Pact, key.Type).Record {
 		l.Old = encodeOld(t, op, old)
 	}
@@ -95,7 +93,8 @@ func lifecycleChange(old, next *crdt.Register) string {
 	return journal.WasUndeleted
 }
 
-// encodeOld returns Line.Old for the version old of a field, which op has replaced. It returns "" if a value cannot be decrypted.
+// encodeOld returns Line.Old for the version old of a field, which op has replaced. It returns "" if a value cannot be decrypted,
+// or if op has redacted the text.
 func encodeOld(t *txn.Txn, op *crdt.Op, old *crdt.Register) string {
 	var v value.Value
 	var unreadable error
@@ -109,6 +108,11 @@ func encodeOld(t *txn.Txn, op *crdt.Op, old *crdt.Register) string {
 	if unreadable != nil {
 		return ""
 	}
+	if field, ok := t.Config.View(op.Key.Pact, op.Key.Type).Field(op.Key.Field); ok && field.Type == pact.TypeRichText {
+		if next, _ := t.Open(op); plan.CompareTexts(v.AsText(), next.AsText()).Loss == plan.TextConcealed {
+			return ""
+		}
+	}
 	return string(v.Canonical())
 }
 
@@ -119,10 +123,18 @@ func KeepReplacedLocals(t *txn.Txn, rc *plan.Context, old, next *shadow.Record) 
 		// The statuses that the agent passes on its way through a workflow still count as the old version. So the user's status is
 		// kept when that way begins.
 		leaves := was.Transition == nil && (now.Version.ID != was.Version.ID || now.Transition != nil)
-		if leaves && was.Observed != "" && plan.KeepsLocals(&t.Env, rc, f) {
+		if leaves && was.Observed != "" && plan.KeepsLocals(&t.Env, rc, f) && !isRedacted(rc, f, was.Observed, now.Observed) {
 			KeepLocals(t, rc.System, crdt.Key{Pact: rc.Pact.Name, Record: old.ID, Field: f}, was.Version.ID, was.Observed)
 		}
 	}
+}
+
+// isRedacted reports whether the change of a rich text from old to next has masked words or removed a credential.
+func isRedacted(rc *plan.Context, f crdt.Field, old, next shadow.Values) bool {
+	field, _ := rc.Pact.Field(f)
+	return field.Type == pact.TypeRichText && slices.ContainsFunc(old.Tuple(), func(l shadow.Local) bool {
+		return plan.CompareTexts(l.Value.AsText(), next.Get(l.Name).AsText()).Loss == plan.TextConcealed
+	})
 }
 
 // KeepLocals keeps the local values that stand for a version of a register in a system.

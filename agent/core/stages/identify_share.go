@@ -134,7 +134,9 @@ func isNewRecord(p *IdentifyInput) bool {
 	case p.Local.Existing, p.Local.Selected, p.Backfill:
 		return false
 	case p.Rec.Created.IsZero():
-		return p.State.InitialScanDone
+		// With a condition, the record may be an old record that an edit has brought into scope.
+		b, known := p.BindingOf(p.System).(interface{ HasCondition() bool })
+		return p.State.InitialScanDone && (!known || !b.HasCondition())
 	}
 	return model.Millis(p.Rec.Created)-p.ClockAhead.Milliseconds() >= p.Times.GetConnectedMillis()
 }

@@ -18,7 +18,7 @@ const (
 	ReplacedLocal Kind = "replaced_local"
 )
 
-// Codes of a [Replaced] line for a lifecycle.
+// Codes of a [Replaced] line for a lifecycle. The code is empty if nothing has changed, as when two sites delete a record.
 const (
 	WasCreated   = "created"
 	WasDeleted   = "deleted"
