@@ -62,6 +62,17 @@ func (dialect) StorageFile(ctx context.Context, s sqltable.Session, d *sqltable.
 	return rows[0].Text(0), err
 }
 
+const schemaEntrySQL = `SELECT group_concat(sql), max(iif(type = 'table' AND name = ?, rowid, 0)) FROM (SELECT rowid, * FROM sqlite_schema ORDER BY name)`
+
+// SchemaEntry implements sqltable.StorageReader.
+func (dialect) SchemaEntry(ctx context.Context, s sqltable.Session, d *sqltable.Definition) (schema, entry string, err error) {
+	rows, err := s.Query(ctx, schemaEntrySQL, d.Table)
+	if err != nil {
+		return "", "", err
+	}
+	return sqlkit.Digest(rows[0].Text(0)), rows[0].Text(1), nil
+}
+
 const (
 	tableSQL     = `SELECT name, sql FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE`
 	statementSQL = `SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?`

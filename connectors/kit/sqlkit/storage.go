@@ -14,6 +14,10 @@ type Storage struct {
 	// Files has a name for the table or for each of its partitions, which changes when that is truncated or replaced. It may also
 	// change when a column is altered.
 	Files []string `json:"files,omitempty"`
+	// Schema and Entry are set if Files also changes when another table is migrated. Schema is a digest of all definitions in the
+	// database. Entry identifies the table among them, and outlasts such a migration.
+	Schema string `json:"schema,omitempty"`
+	Entry  string `json:"entry,omitempty"`
 }
 
 // storedRows is the Storage of a table and of its child tables, with a digest of their columns.
@@ -30,7 +34,7 @@ func storedRowsOf(l *Layout) (s storedRows) {
 		}
 		s.Files = append(s.Files, lists.Map(table.Storage.Files, func(file string) string { return table.Table + "/" + file })...)
 	}
-	s.Table, s.Columns = l.Storage.Table, Digest(columns...)
+	s.Table, s.Schema, s.Entry, s.Columns = l.Storage.Table, l.Storage.Schema, l.Storage.Entry, Digest(columns...)
 	return s
 }
 
@@ -38,6 +42,9 @@ func storedRowsOf(l *Layout) (s storedRows) {
 // migration that has rewritten the table for its new columns.
 func (s storedRows) replaces(old storedRows) bool {
 	if len(old.Files) == 0 || len(s.Files) == 0 {
+		return false
+	}
+	if s.Schema != old.Schema && s.Entry == old.Entry { // another table was migrated
 		return false
 	}
 	isGone := func(file string) bool { return !slices.Contains(s.Files, file) }

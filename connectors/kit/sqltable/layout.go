@@ -120,6 +120,11 @@ func (db *DB) loadLayout(ctx context.Context, s Session, scope Scope) (*Layout, 
 	}
 	l.version = sqlkit.Digest(definition...)
 	l.Contents = sqlkit.Digest(l.Table, l.version, l.KeyList(), scope.Filter, l.keySpace)
+	if reader, ok := db.dialect.(StorageReader); ok {
+		if l.Storage.Schema, l.Storage.Entry, err = reader.SchemaEntry(ctx, s, l.Definition); err != nil {
+			return nil, err
+		}
+	}
 	return l, nil
 }
 
@@ -127,6 +132,8 @@ func (db *DB) loadLayout(ctx context.Context, s Session, scope Scope) (*Layout, 
 type StorageReader interface {
 	// StorageFile returns the table's entry for sqlkit.Storage.Files.
 	StorageFile(ctx context.Context, s Session, d *Definition) (string, error)
+	// SchemaEntry returns sqlkit.Storage.Schema and Entry.
+	SchemaEntry(ctx context.Context, s Session, d *Definition) (schema, entry string, err error)
 }
 
 // storageFile returns the entry for sqlkit.Storage.Files of a table with the given key space, or "" if there is none.
