@@ -150,6 +150,8 @@ func TestStagingTableReplacesATable(t *testing.T) {
 			}
 		}
 		wantText(t, a.entente("sync", "edit", "shop", "--follow"), "needs no change")
+		a.awaitOutput(`"brake.restored"`, 1, "inbox", "--json", "--kind=approval")
+		a.entente("inbox", "resolve", "brake.restored", "approve")
 		b.exec("UPDATE t SET v = 'theirs' WHERE id = 2")
 		awaitEqual(t, "after the statements", tables, a, b)
 		a.awaitRow("t WHERE v = 'new'")

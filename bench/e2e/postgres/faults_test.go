@@ -9,6 +9,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // expected is what one site's users did. Each site edits its own columns, so the
@@ -118,10 +121,28 @@ func TestFaults(t *testing.T) {
 	cancel()
 	users.Wait()
 
+	p.decideUnknownOrders()
 	p.converge()
 	p.verify(done)
 	p.verifyRest()
 	t.Logf("%d writes by users, %d faults, %d rows compared", done[0].writes+done[1].writes, faults, len(p.acme.rows()))
+}
+
+// decideUnknownOrders keeps the current value of each conflict that asks. A fault can make the time of an edit unknown.
+func (p *pair) decideUnknownOrders() {
+	p.await("the databases to be equal after the decisions", func() bool {
+		for _, s := range p.sites {
+			items, err := s.agent.Admin().Inbox(p.Context())
+			must(p.T, err)
+			for _, item := range items {
+				if item.Code == "conflict.ask" {
+					_, err := s.agent.Admin().ResolveInboxItem(p.Context(), &adminv1.ResolveInboxItemRequest{Id: item.Id, Action: admin.Keep})
+					p.Logf("decided %d conflicts: %v", item.Changes, err) // a refused decision is repeated
+				}
+			}
+		}
+		return p.idle() && len(p.differences()) == 0 && p.idle()
+	})
 }
 
 // injectFaults applies every fault to every site once per round.
