@@ -33,9 +33,6 @@ func (b *Binding) InScope(local map[string]value.Value) (bool, *model.Problem) {
 	return matches && problem == nil, problem
 }
 
-// HasCondition reports whether the binding has a match expression.
-func (b *Binding) HasCondition() bool { return b.match != nil }
-
 // MatchFields returns the local fields that [Binding.Excludes] needs. It returns nil if Excludes can never exclude a record:
 // there is no match, or the match reads the whole record, its number or its URL.
 func MatchFields(b *Binding) []string {

@@ -194,6 +194,8 @@ type System struct {
 	WriteOnly bool
 	// Filter evaluates the filters of jobs. If it is nil, every record passes.
 	Filter Filter
+	// HasMatch is true if the binding has a condition for the records that it shares.
+	HasMatch bool
 	// Excludes reports whether the binding's match is false for every record with these fields, whatever its
 	// other fields are. If it is nil, no record is excluded without a read.
 	Excludes func(fields map[string]value.Value) bool

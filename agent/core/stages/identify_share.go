@@ -135,8 +135,7 @@ func isNewRecord(p *IdentifyInput) bool {
 		return false
 	case p.Rec.Created.IsZero():
 		// With a condition, the record may be an old record that an edit has brought into scope.
-		b, known := p.BindingOf(p.System).(interface{ HasCondition() bool })
-		return p.State.InitialScanDone && (!known || !b.HasCondition())
+		return p.State.InitialScanDone && !p.Sys.HasMatch
 	}
 	return model.Millis(p.Rec.Created)-p.ClockAhead.Milliseconds() >= p.Times.GetConnectedMillis()
 }
