@@ -41,9 +41,10 @@ func (n *formingNode) Write(line []byte) (int, error) {
 func (n *formingNode) awaitRefusal(t *testing.T, reason string) {
 	t.Helper()
 	hubtest.Eventually(t, "the log line "+reason, func() bool {
+		hasMembers := len(n.Members()) > 0
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		if strings.Contains(n.log.String(), "founding a new hub") {
+		if hasMembers {
 			t.Fatalf("the node founded a hub:\n%s", &n.log)
 		}
 		return strings.Contains(n.log.String(), reason)
@@ -144,8 +145,8 @@ func TestSelfFormingHub(t *testing.T) {
 	check(os.RemoveAll(filepath.Join(root, "a")))
 	a = start(0)
 	a.awaitRefusal(t, "b does not answer")
-	start(1)
-	a.awaitRefusal(t, "already belongs to the hub")
+	b = start(1)
+	a.awaitRefusal(t, "node "+b.Node().Name) // only an answer of b has its full name
 	start(2)
 	if successor := awaitVoters(a); successor == founder || !a.Cluster().IsRemoved(founder) {
 		t.Errorf("node %s has not been replaced: the member is %s", founder, successor)

@@ -183,6 +183,10 @@ func TestABreakageIsOneProblemWithItsCauseWithinThreeMinutes(t *testing.T) {
 		"brake": {func(a *agent) {
 			a.desk.ActiveBrakes, a.Holds = []string{"delete_out"}, []health.Holds{{System: "desk", Code: "brake.delete_out", Since: start, Alerting: 70}}
 		}, "warning brake.delete_out", "70"},
+		"guard of a table": {func(a *agent) {
+			a.desk.ActiveBrakes, a.desk.Guards = []string{"change_out"}, []string{"change_out"}
+			a.Holds = []health.Holds{{System: "desk", Code: "brake.change_out", Since: start, Alerting: 2000}}
+		}, "warning brake.change_out", "2000"},
 		"restored database": {func(a *agent) {
 			a.desk.ActiveBrakes = []string{"restored"}
 			a.Status.Systems = append(a.Status.Systems, &adminv1.SystemStatus{System: "b", Pact: "tickets", LastPoll: a.now, ActiveBrakes: a.desk.ActiveBrakes})

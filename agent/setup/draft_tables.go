@@ -592,6 +592,9 @@ func (d *Source) noteLosses(place *tables.Place, layout *sqlkit.Layout) {
 	}
 }
 
+// PreventableCollision ends a draft's note about colliding ids if preparing the database would keep them apart.
+const PreventableCollision = "the statements of the setup prevent that"
+
 func (d *Source) noteCollisions(ctx context.Context, places []*tables.Place, p *pact.Pact) error {
 	db := d.database
 	collisions, err := tables.Collisions(ctx, db.Database, db.schema, places, tables.Role{Site: d.role(), Other: d.opts.Other})
@@ -600,7 +603,7 @@ func (d *Source) noteCollisions(ctx context.Context, places []*tables.Place, p *
 	}
 	for _, c := range collisions {
 		if len(c.Statements) > 0 {
-			c.Problem += "; the statements of the setup prevent that"
+			c.Problem += "; " + PreventableCollision
 		}
 		db.notes.Add("the ids "+c.Problem, c.Column)
 	}

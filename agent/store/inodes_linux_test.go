@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -48,7 +49,9 @@ func TestVolumeWithoutInodesLosesNothing(t *testing.T) {
 		}
 	})
 	acked := rowsPerUpdate * strings.Count(output, "committed\n")
-	if output = strings.ReplaceAll(output, "committed\n", ""); code != 1 || !strings.Contains(output, "a compaction has created only") {
+	// Of the reasons to stop, only the check of a compaction has two numbers: the files that it has, and those that it needs.
+	tooFewFiles := regexp.MustCompile(`(?m)` + regexp.QuoteMeta(filepath.Join(root, "store", "db")) + `[^/\d\n]+\d+[^\d\n]+\d+[^\d\n]*$`)
+	if output = strings.ReplaceAll(output, "committed\n", ""); code != 1 || !tooFewFiles.MatchString(output) {
 		t.Errorf("the process ended with code %d: %s", code, output)
 	}
 	if err := syscall.Mount("", root, "", syscall.MS_REMOUNT, "nr_inodes=1000"); err != nil {

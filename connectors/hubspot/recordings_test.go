@@ -134,7 +134,7 @@ func TestRecordedErrors(t *testing.T) {
 		status         int
 		field, message string
 	}{
-		{"batch-create-contacts-err-conflict", 409, "email", "another record already has this value"},
+		{"batch-create-contacts-err-conflict", 409, "email", ""}, // the body names no field, so only a recognized duplicate has one
 		{"batch-create-contacts-err-many-invalid-properties", 400, "first000name", "does not exist"},
 		{"batch-update-contacts-err-many-invalid-properties", 400, "first000name", "does not exist"},
 		{"batch-update-contacts-err-duplicate-ids", 400, "", "Duplicate IDs"},

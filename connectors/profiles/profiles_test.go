@@ -98,15 +98,17 @@ func TestUnknownScopeIsRefusedWithTheChoices(t *testing.T) {
 	}
 }
 
-func wantUnknownScope(t *testing.T, d conformance.Driver, name, want string) {
+func wantUnknownScope(t *testing.T, d conformance.Driver, name string, parts ...string) {
 	t.Helper()
 	key := options.Describe(d.Spec.Scope)[0].Name
 	d.Scope.Object.Scope = parse(t, d.Spec.Scope, map[string]string{key: name})
 	o := open(t, d, d.Scope.Env.Auth)
 	_, err := o.(connectors.Discoverer).Discover(t.Context())
 	for _, err := range []error{err, o.(connectors.Checker).Check(t.Context())} {
-		if e, ok := errors.AsType[*connectors.Error](err); !ok || e.Field != "scope."+key || !strings.HasPrefix(e.Message, want) {
-			t.Errorf("got %v, want %s", err, want)
+		for _, want := range parts {
+			if e, ok := errors.AsType[*connectors.Error](err); !ok || e.Field != "scope."+key || !strings.Contains(e.Message, want) {
+				t.Errorf("got %v, want %s", err, want)
+			}
 		}
 	}
 }

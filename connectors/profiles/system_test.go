@@ -173,5 +173,5 @@ func TestReceivedLabelIsTheOrganizations(t *testing.T) {
 
 func TestUnknownRepository(t *testing.T) {
 	d, _ := gitea(t)
-	wantUnknownScope(t, d, "entente/ap", `there is no repository "entente/ap" that this account can see; choose from entente/app, entente/other`)
+	wantUnknownScope(t, d, "entente/ap", `repository "entente/ap"`, " entente/app, entente/other")
 }

@@ -34,8 +34,8 @@ func TestConformance(t *testing.T) {
 		},
 		Except: map[string]string{
 			"budget-edit":      "an edit takes 4 calls: reading a changed ticket takes one for its fields and one for its history",
-			"worklog-day":      "RT dates time worked with the day on which it is recorded",
-			"attachment-empty": "RT does not accept empty files",
+			"worklog-day":      "RT books time worked on the day of its entry",
+			"attachment-empty": "RT refuses a file without content",
 		},
 	})
 }

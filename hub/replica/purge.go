@@ -98,6 +98,6 @@ func (r *Replica) purge() error {
 		return err
 	}
 	p.done.Store(p.target)
-	r.cfg.Log.Info("removed erased data from the disk")
+	r.cfg.Log.Info("removed erased data from the disk", "erasures", p.target)
 	return nil
 }

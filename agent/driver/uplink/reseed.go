@@ -33,7 +33,7 @@ func (l *Loop) reseed(ctx context.Context, client *wire.Client, epoch crdt.Epoch
 	timeout := time.AfterFunc(idleTimeout, func() { cancel(errResultTimeout) })
 	defer timeout.Stop()
 	l.updatePact(pact, func(at *PactStatus) { at.Reseeding = true })
-	l.config.Log.Warn("the hub has a new epoch; reseeding it with this agent's data", "pact", pact)
+	l.config.Log.Warn("the hub has a new epoch; reseeding it with this agent's data", "pact", pact, "epoch", epoch.String())
 	backoff := retry.Backoff{Min: deferDelayMin, Max: deferDelayMax}
 	for id := uint64(1); active; id++ {
 		timeout.Reset(idleTimeout)

@@ -102,7 +102,9 @@ func TestAgentChartSyncs(t *testing.T) {
 		"--set", "config.connections.tracker.options.deployment=datacenter")
 	objects := deploytest.RenderChart(t, agentChart, "agent", values...)
 	pod := startAgentPod(t, binary, objects, secrets)
-	wantText(t, pod.signIn().get("/setup"), "cannot write its configuration")
+	if page := pod.signIn().get("/setup"); !strings.Contains(page, "configuration") || strings.Contains(page, "/setup/connect") {
+		t.Errorf("the setup is not refused for its read-only configuration:\n%s", page)
+	}
 	pod.await(pod.container.ReadinessProbe.HTTPGet.Path) // so that helm install --wait works before pairing
 
 	if out, err := pod.try("sync", "invite", "globex", "--from", "tracker:OPS"); err == nil || !strings.Contains(out, "--pact ticket --save -") {

@@ -190,7 +190,7 @@ func TestAgentChartBadValues(t *testing.T) {
 	const tracker = "config.connections.tracker."
 	for set, want := range map[string][]string{
 		"replicas=2":                          {"replicas is more than 1", "let Kubernetes restart the agent"},
-		"backups.existingClaim=backups":       {"backups is for an agent that is set up in the console"},
+		"backups.existingClaim=backups":       {"backups ", "credentials.existingSecret"},
 		"replica=2":                           {"'replica' not allowed"},
 		"config.dir=/data":                    {"/config", "'dir' not allowed"},
 		"config.hubs.east.addresses={e:7443}": {"credentials.hubs.east is not set", "agent join TOKEN --name east"},

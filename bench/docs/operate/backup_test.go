@@ -17,6 +17,9 @@ import (
 	"github.com/entente-sync/entente/hub/backup"
 )
 
+// reseedLine matches the line that an agent logs when it begins a reseed.
+var reseedLine = regexp.MustCompile(`level=WARN .* pact=\S+ epoch=\w+`)
+
 // TestBackupPage also checks that a restored hub equals its backup, and that changes made after the
 // backup or missing from the last node come back from the agents.
 func TestBackupPage(t *testing.T) {
@@ -38,7 +41,7 @@ func TestBackupPage(t *testing.T) {
 		h.awaitRegisters(registers)
 		agents(func(agent *page.Process) {
 			p.Await(func() error {
-				if got := strings.Count(agent.Output(), "the hub has a new epoch; reseeding"); got < n {
+				if got := len(reseedLine.FindAllString(agent.Output(), -1)); got < n {
 					return fmt.Errorf("an agent has reseeded %d times, want %d", got, n)
 				}
 				return nil
@@ -83,7 +86,7 @@ func TestBackupPage(t *testing.T) {
 			h.wipe("n1", "n2", "n3")
 			n1.Run("cp -r ../safe-copy/. .")
 		},
-		"the other nodes join": func() { h.addNodes("n2", "n3") },
+		"two nodes are added": func() { h.addNodes("n2", "n3") },
 		"the agents reseed": func() {
 			// A backup lists a new voter only after the promotion is committed.
 			n1.Await("rm -f restored.backup; entente hub backup save restored.backup", `voters +n\d-\w+ n\d-\w+ n\d-\w+`)

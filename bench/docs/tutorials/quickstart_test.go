@@ -3,10 +3,13 @@
 package tutorials_test
 
 import (
+	"fmt"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/bench/docs/page"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // TestQuickstart runs the page without a browser. bench/browser/quickstart.test.mjs follows its screens.
@@ -15,7 +18,7 @@ func TestQuickstart(t *testing.T) {
 	p := page.New(t, "docs/quickstart.md")
 	zendesk, jira, shell := p.System("7801"), p.System("7802"), p.Terminal("main")
 	p.Run(page.Hooks{
-		"set up the sync": func() {
+		"connect both systems": func() {
 			shell.Run("echo simulated-client-secret | entente sync connect zendesk --url http://127.0.0.1:7801 --client-id entente --secret-file -")
 			const connectJira = " | entente sync connect jira --url http://127.0.0.1:7802 --username sync@example.com --secret-file -"
 			shell.Await("echo wrong"+connectJira, "credentials.*nothing was saved")
@@ -47,8 +50,9 @@ func TestQuickstart(t *testing.T) {
 		},
 		"comment on a closed ticket": func() {
 			zendesk.Edit(zendesk.Await("Export is very slow"), page.Fields{"status": "closed"})
-			jira.Edit(jira.Await("Export is very slow", "Zendesk #2 is closed and cannot be reopened"), page.Fields{"comment": "Also fixed in 2.0.3"})
-			jira.Await("Export is very slow", "comment was not sent")
+			closed := wording.NewTicket(wording.System("Zendesk"), "2", "")
+			jira.Edit(awaitNote(p, jira, "Export is very slow", wording.Ended(closed, wording.Closed, true)), page.Fields{"comment": "Also fixed in 2.0.3"})
+			awaitNote(p, jira, "Export is very slow", rig.Text(wording.LateComment(rig.Any, closed, wording.Closed)))
 			shell.Await("entente inbox --all --kind change,approval --json", rig.NoItems)
 		},
 	})
@@ -56,6 +60,20 @@ func TestQuickstart(t *testing.T) {
 	checkTickets(t, zendesk, 2, "Refactor", "Caused by")
 	p.Next("docs/manual/12-inbox.md")
 	p.Run(nil)
+}
+
+// awaitNote waits until the ticket with a title has a comment that shows a result of package wording.
+func awaitNote(p *page.Page, system page.System, title, note string) (ticket simkit.Ticket) {
+	p.Await(func() error {
+		ticket = system.Await(title)
+		for _, c := range ticket.Comments {
+			if rig.Shows(c.Text, note) {
+				return nil
+			}
+		}
+		return fmt.Errorf("no note %q in %+v", note, ticket.Comments)
+	})
+	return ticket
 }
 
 // checkRestartWithMetrics checks that an edit during a restart arrives, and that both roles of "entente up" can be monitored.

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 )
 
@@ -395,7 +396,8 @@ func TestSwitchoverKeepsTheSlotOnPostgreSQL17(t *testing.T) {
 	f.b.exec(`UPDATE orders SET there = 'later' WHERE id = 3`)
 	f.wantInSync()
 	f.awaitCounts(map[string]int{"here = 'later'": 1, "there = 'later'": 1, "id = 2": 0})
-	if log := f.a.agent.Log(); strings.Contains(log, "listing all records again") || strings.Contains(log, "comparing all rows") {
+	// An expired cursor makes the agent list all rows. So does a rollback, whose log line has the attribute failover.
+	if log := f.a.agent.Log(); strings.Contains(log, string(connectors.ClassCursorExpired)) || strings.Contains(log, " failover=") {
 		t.Errorf("the agent has listed the table again:\n%s", log)
 	}
 }

@@ -4,12 +4,14 @@ package data_test
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/bench/rig"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 var alwaysAllow = regexp.MustCompile(`entente (inbox resolve \w+ always --confirm \w+)`)
@@ -29,7 +31,11 @@ func TestMassEditTowardAPartner(t *testing.T) {
 	a.exec("UPDATE scores SET y = 1 WHERE id = 7")
 	b.awaitCount(1, "scores WHERE y = 1")
 	b.awaitCount(rows, "scores WHERE x = 0")
-	a.awaitOutput("allow them from now on", 1, "status", "--details")
+	a.awaitOutput("brake.change_out", 1, "status", "--details")
+	isGuarded := func(s *adminv1.SystemStatus) bool { return slices.Contains(s.Guards, "change_out") }
+	if systems := a.status().Systems; !slices.ContainsFunc(systems, isGuarded) {
+		t.Errorf("the brake is not a guard, so the status does not offer to allow such edits: %v", systems)
+	}
 	if *transcript {
 		t.Log(a.report("status", "--details"), a.reportHolds())
 	}

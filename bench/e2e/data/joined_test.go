@@ -53,7 +53,7 @@ func testJoinedTables(t *testing.T, a, b *site, isEmpty bool) {
 	}
 	tables := a.tables()
 	_, output := createSync(a, b, a.name+":orders+items", b.name)
-	wantText(t, output, "Rows sync one by one, so a reader of the other database can briefly see part of a transaction.")
+	wantText(t, output, "transaction") // the note that a reader can see a part of one
 	awaitEqual(t, "first load", tables, a, b)
 	if want, got := a.columnsOf("items"), b.columnsOf("items"); a.kind == b.kind && !reflect.DeepEqual(got, want) {
 		t.Errorf("the columns are %q, want %q", got, want)

@@ -103,7 +103,7 @@ func (v *verdict) checkOrder(s *story, now [2]Ticket) {
 				continue
 			}
 			if at < previous {
-				v.report(Lost, e.marker, "%s has a comment of %s before an earlier one", v.profiles[site].Name, s.marker)
+				v.report(Lost, e.marker, "%s shows the comments of %s out of order", v.profiles[site].Name, s.marker)
 			}
 			previous = at
 		}

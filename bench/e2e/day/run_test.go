@@ -22,7 +22,7 @@ import (
 var (
 	seed     = flag.Uint64("seed", 1, "seed of the actions")
 	length   = flag.Int("actions", 0, "number of actions for each pair of systems, instead of the default")
-	patience = flag.Duration("patience", 2*time.Minute, "how long to wait for a missing change, after the systems have stopped changing")
+	patience = flag.Duration("patience", 2*time.Minute, "the time that a missing change may take, after the systems have stopped changing")
 	keep     = flag.String("keep", "", "directory in which to keep each agent's log, binding and traces of failed tickets and conflicts")
 )
 

@@ -159,7 +159,7 @@ func Difference(acme, globex []Ticket) string {
 	for _, g := range globex {
 		a, ok := byTitle[g.Title]
 		if !ok {
-			out = append(out, fmt.Sprintf("%q (%s) is only at globex, or is a duplicate", g.Title, g.Key))
+			out = append(out, fmt.Sprintf("%q (%s) is only at globex, or twice there", g.Title, g.Key))
 			continue
 		}
 		delete(byTitle, g.Title)

@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	patience   = flag.Duration("patience", 3*time.Minute, "how long to wait for a change that has not arrived")
+	patience   = flag.Duration("patience", 3*time.Minute, "the time that a change may take to arrive")
 	transcript = flag.Bool("transcript", false, "log the output of every command")
 )
 

@@ -75,7 +75,7 @@ func TestTwentyCustomers(t *testing.T) {
 
 	c := s.customers[5]
 	s.edit(c, s.issues[c][0], "the provider's title for "+c.name, values{})
-	s.await("edit of a field that the customer changed", s.checkCopies)
+	s.await("the provider's edit after the customer's", s.checkCopies)
 	s.checkNoLeaks()
 	s.check(s.checkHolds())
 	s.checkSharedQuota()

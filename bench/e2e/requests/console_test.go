@@ -4,6 +4,7 @@ package requests
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/net/html"
 
 	"github.com/entente-sync/entente/bench/rig"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // console operates a site's web console as a user without script would: by the labels of what a page shows. It cannot
@@ -129,14 +131,36 @@ func (k *console) follow(link string) *console {
 	return k.load(attrOf(k.find(k.page, "a", link), "href"), nil)
 }
 
+// labeled returns the control that a label element belongs to.
+func (k *console) labeled(label *html.Node) *html.Node {
+	if hasAttr(label, "for") {
+		return k.byID(attrOf(label, "for"))
+	}
+	return label.FirstChild
+}
+
+// labelOf returns the label of the control with a name, so that a test need not repeat a long one.
+func (k *console) labelOf(name string) string {
+	k.t.Helper()
+	for n := range k.page.Descendants() {
+		if n.Type == html.ElementNode && n.Data == "label" && attrOf(k.labeled(n), "name") == name {
+			return textOf(n)
+		}
+	}
+	k.t.Fatalf("%s has no label for the control %q: %s", k.url.Path, name, textOf(k.page))
+	return ""
+}
+
+// switchLabel returns the label of the check box for a switch of the binding, such as "notes/links".
+func (k *console) switchLabel(key string) string {
+	k.t.Helper()
+	return k.labelOf(fmt.Sprintf("%d/%s", adminv1.DraftEdit_KIND_SWITCH, url.PathEscape(key)))
+}
+
 // control returns the control with a label.
 func (k *console) control(label, element string) *html.Node {
 	k.t.Helper()
-	l := k.find(k.page, "label", label)
-	control := l.FirstChild
-	if hasAttr(l, "for") {
-		control = k.byID(attrOf(l, "for"))
-	}
+	control := k.labeled(k.find(k.page, "label", label))
 	if control.Data != element || hasAttr(control, "disabled") {
 		k.t.Fatalf("%q on %s is a <%s>, want an enabled <%s>", label, k.url.Path, control.Data, element)
 	}

@@ -222,7 +222,7 @@ func helpDeskForms(f *forms) {
 	key, copied := f.share("Printer jams")
 	f.request(2, func() { // the default, which the table shows
 		desk.await("Attachments Both ways Attachments", true)
-		if !hasAttr(desk.rules("Notes").control("Show the other side's number", "input"), "checked") {
+		if desk.rules("Notes"); !hasAttr(desk.control(desk.switchLabel("notes/links"), "input"), "checked") {
 			f.Error("the other side's number is not shown")
 		}
 	})
@@ -261,12 +261,15 @@ func helpDeskForms(f *forms) {
 		desk.rules("Share").pick("Add a condition", "Tags").enter("Condition 1: value", "escalate").save("Review changes")
 	}, f.inBinding(f.acme, "share-by-tag"))
 	f.request(24, func() {
-		if !hasAttr(desk.rules("Share").control("Run commands in internal notes", "input"), "checked") {
+		if desk.rules("Share"); !hasAttr(desk.control(desk.switchLabel("notes/commands"), "input"), "checked") {
 			f.Error("commands are off")
 		}
 		desk.rules("Receive").check("Create no records").save("Review changes")
 	}, f.inBinding(f.acme, "escalate-by-label"))
-	f.request(21, func() { desk.rules("Share").check("Share a record only on request").save("Review changes") }, f.inBinding(f.acme, "on-request"))
+	f.request(21, func() {
+		desk.rules("Share")
+		desk.check(desk.switchLabel("manual")).save("Review changes")
+	}, f.inBinding(f.acme, "on-request"))
 }
 
 // receivingForms has the requests about what Jira receives, and those of Zendesk as the receiver.
@@ -337,7 +340,8 @@ func planningForms(f *forms) {
 	}, append(both("versions", "versions:", "fix_versions:"), f.inPact("versions-pact", "versions:", "fix_versions:"))...)
 	f.request(26, func() { addCreating("Sprint", "Sprint") }, append(both("sprint"), f.inPact("sprint-pact"))...)
 	f.request(27, func() {
-		f.right.rules("Receive").pick("Set a further field", "Category").pick("Category", "Hardware > Printer").save("Review changes")
+		f.right.rules("Receive")
+		f.right.pick(f.right.labelOf("new-value"), "Category").pick("Category", "Hardware > Printer").save("Review changes")
 	}, f.inBinding(f.globex, "cascade-constant"))
 	f.request(27, func() {
 		f.right.rules("Receive").pick("Category", "Not set").save("Review changes")
@@ -369,7 +373,8 @@ func serviceNowForms(f *forms) {
 	names := []string{"team:", "assignment_group:", "mailbox:", "assignment_group_email:", "assignment_group.name", "assignment_group"} // a reference is its name
 	f.request(23, func() {
 		f.addField("Assignment group", "External ID")
-		snow.sync().follow("Add a field").pick("Field in", "Assignment group").enter("Field of the related record", "email").save("Propose to globex")
+		snow.sync().follow("Add a field").pick("Field in", "Assignment group")
+		snow.enter(snow.labelOf("path.0"), "email").save("Propose to globex")
 		f.accept("Root Cause")
 	}, f.inPact("related-pact", names...), f.inBinding(f.acme, "related-servicenow", names...), f.inBinding(f.globex, "related-jira", names...))
 }

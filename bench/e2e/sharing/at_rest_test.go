@@ -57,7 +57,7 @@ func TestHostileCopyOfAnEncryptedDirectoryOpensNothing(t *testing.T) {
 	if found := acme.filesWithSecrets(token, "a-refresh-token"); len(found) < 5 {
 		t.Fatalf("without encryption, the search finds only %q", found)
 	}
-	acme.mustRefuse("inside the agent's directory", "agent", "encrypt", "--key-from", "file:key")
+	acme.mustRefuse("agent.encryption_key", "agent", "encrypt", "--key-from", "file:key") // outside its directory, the key would be created
 	acme.write("notes.txt", "recovery key: "+string(mustRead(w, acme.recoveryKey)))
 	if out := acme.Entente("agent", "encrypt", "--key-from", "file:"+keyFile); !strings.Contains(out, "the recovery key in notes.txt") {
 		t.Errorf("no warning about the recovery key:\n%s", out)
@@ -113,7 +113,7 @@ func TestHostileCopyOfANewEncryptedAgentHasNoKeys(t *testing.T) {
 	w, outside := newWorld(t), t.TempDir()
 	s := &site{Server: rig.NewServer(w, binary, "agent"), w: w, name: "acme", recoveryKey: filepath.Join(outside, "recovery")}
 	args := []string{"agent", "init", w.hub.Token("acme"), "--metrics", s.Metrics, "--encryption-key-from", "file:" + filepath.Join(outside, "keys", "key"), "--save"}
-	s.mustRefuse("inside the agent's directory", append(args, "recovery.key")...)
+	s.mustRefuse("--save: recovery.key", append(args, "recovery.key")...)
 	s.Entente(append(args, s.recoveryKey)...)
 	s.Entente("agent", "init", w.hub.Token("acme"), "--rekey", "--recovery-key-file", s.recoveryKey)
 	if found := s.filesWithSecrets(); len(found) > 0 {

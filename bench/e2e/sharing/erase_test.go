@@ -185,7 +185,7 @@ func (w *erasureWorld) mustHaveNoTrace() {
 		log, err := os.ReadFile(filepath.Join(w.hub.Dir, "hub.log"))
 		w.must(err)
 		before := searched
-		searched = bytes.Count(log, []byte("removed erased data from the disk"))
+		searched = bytes.Count(log, []byte(" erasures="))
 		return searched > before && len(searchFiles(w.hub.Dir, w.traces)) == 0
 	})
 }

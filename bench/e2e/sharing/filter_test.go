@@ -99,7 +99,8 @@ func TestHostileReadsOfUnsharedRecordsAreAudited(t *testing.T) {
 	_, _ = acme.try("sync", "plan", "all.yaml") // the exit status reports that there are changes
 
 	log := acme.Entente("audit", "-o", "jsonl")
-	for _, event := range []string{"OPS-1.*rules preview", "OPS-1.*record lookup", "all.*dry run of rules"} {
+	const readByPlan = `"records": *"all".*"via": *"[^"]* [0-9a-f]{8}"` // the plan's ID
+	for _, event := range []string{"OPS-1.*rules preview", "OPS-1.*record lookup", readByPlan} {
 		if n := len(regexp.MustCompile(event).FindAllString(log, -1)); n != 1 {
 			t.Errorf("%d events match %q, want 1:\n%s", n, event, log)
 		}

@@ -108,7 +108,7 @@ func TestSalesforceAsTables(t *testing.T) {
 		})
 	}
 	s.begin("Salesforce as tables", "Acme's developers want to read and write Salesforce with SQL. "+
-		"Their application's database already has a table `account`, for its logins.")
+		"Their application already keeps its logins in a table `account`.")
 	globex := insert("Account", object{"Name": "Globex", "AnnualRevenue": 2500000.0, "NumberOfEmployees": 120.0})
 	var hooli connectors.Key
 	backdate(crm, 24*time.Hour, func(org *salesforcesim.Org) (err error) {

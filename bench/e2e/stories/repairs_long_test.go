@@ -32,7 +32,7 @@ func TestRepairsOfAMirror(t *testing.T) {
 		s.confirm(developers.Agent, "record", "link", "gitea:1", "2")
 	})
 
-	s.day("Entente gets an account of its own")
+	s.day("Entente gets a service account")
 	s.post(operations, report, message{files: []file{textFile("payments.log")}})
 	s.settle()
 	s.do("The administrator enters the token of a service account for Gitea.", func() {

@@ -137,7 +137,7 @@ func TestLostEditWindow(t *testing.T) {
 	r.Agents[1].Rate = 1
 	must(r.Agents[1].Restart())
 	converge()
-	const later = "Edited while the write waited"
+	const later = "Edited during the wait"
 	meter.mu.Lock()
 	meter.afterRead = func(key connectors.Key) { rename(target, key, later) }
 	meter.mu.Unlock()

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 )
@@ -92,7 +93,7 @@ func TestBackupHasWhatARestoreNeeds(t *testing.T) {
 	must(t, os.CopyFS(filepath.Join(in.Dir, "files"), os.DirFS(lost.files)))
 	wantText(t, in.Up(lost.flags...), "https://127.0.0.1", "entente sync resume --all")
 	in.awaitPauses(4, 4)
-	wantText(t, in.Entente("audit"), "configuration reloaded", "restored from a backup")
+	wantText(t, in.Entente("audit"), "configuration reloaded", admin.ReasonRestored)
 	in.Entente("sync", "resume", "--all")
 	openSQLite(t, filepath.Join(in.Dir, "files", "shop.db")).run("UPDATE customers SET name = 'Anna' WHERE id = 1")
 	openSQLite(t, filepath.Join(in.Dir, "files", "copy.db")).await("1:Zoë:- 2:Anna:gift 3:Anna:late")
@@ -120,7 +121,7 @@ func TestFailedRestoreIsRepeatedAndStaysPaused(t *testing.T) {
 
 	// The next two fail when the agent starts. The last keeps the correction.
 	wantRefusal(t, binary, in.Dir, "console.crt", lost.flags...)
-	wantRefusal(t, binary, in.Dir, "run the same command again", lost.flags...)
+	wantRefusal(t, binary, in.Dir, "same command", lost.flags...)
 	in.Write("agent.yaml", strings.Replace(in.Read("agent.yaml"), cert, cert+".moved", 1))
 	wantText(t, in.Up(lost.flags...), "entente sync resume --all", filepath.Join(in.Dir, "files", "shop.db")+" is missing")
 

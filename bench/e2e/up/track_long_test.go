@@ -14,10 +14,12 @@ import (
 
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/githubsim"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // tracking is a GitHub repository whose issues a Jira project tracks.
@@ -90,8 +92,9 @@ func TestTrackedIssueFollowsItsSource(t *testing.T) {
 	l.awaitIssue("OPS-1", "status,issuetype,fixVersions", `"To Do"`, `"Task"`, `"v1.0"`)
 	l.awaitGreen()
 	wantText(t, l.github(http.MethodGet, "/1", ""), `"comments":0`)
+	tracker := &adminv1.EditDraftResponse{Mapping: &adminv1.Mapping{Template: "track-to"}, Trigger: &adminv1.Trigger{None: true}}
 	for path, want := range map[string]string{
-		"/syncs/bugs/fields": "Tracks the upstream issues", "/syncs/bugs/fields/edit?field=status": "In Review", "/setup/connect?job=track&a=desk&b=team": "will go from GitHub to Jira",
+		"/syncs/bugs/fields": mapping.Sharing(tracker), "/syncs/bugs/fields/edit?field=status": "In Review", "/setup/connect?job=track&a=desk&b=team": "will go from GitHub to Jira",
 	} {
 		wantText(t, l.read(l.console.Get(l.console.URL+path)), want)
 	}

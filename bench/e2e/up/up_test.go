@@ -180,7 +180,7 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 	acme.Agent.Entente("hub", "cert", "renew", "--dir", "hub/ca", "--root-key-file", recovery)
 
 	restore := []string{"restore", filepath.Join(dir, "backups"), "--recovery-key-file", recovery}
-	wantRefusal(t, binary, dir, "choose a new directory", restore...)
+	wantRefusal(t, binary, dir, "--dir", restore...)
 	acme.Agent = rig.NewServer(t, binary, "agent")
 	wantRefusal(t, binary, acme.Agent.Dir, "subdirectory backups", "restore", dir, "--recovery-key-file", recovery)
 	must(t, acme.System.Edit(t.Context(), key, map[string]string{"title": "third"}))

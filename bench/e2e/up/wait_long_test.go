@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func TestFileThatCannotBeDownloadedBecomesAProblem(t *testing.T) {
@@ -32,7 +34,7 @@ func TestFileThatCannotBeDownloadedBecomesAProblem(t *testing.T) {
 	for began := time.Now(); ; time.Sleep(10 * time.Second) {
 		out, err := in.Try("status", "--exit-code")
 		if err != nil {
-			wantText(t, out, "A file cannot be downloaded from Jira OPS")
+			wantText(t, out, inboxtext.OfHold(&adminv1.Hold{Code: "attachment.unavailable", Outgoing: true}, "Jira OPS").Headline, "Jira OPS")
 			details, _ := in.Try("status", "--details")
 			wantText(t, details, "1 change waiting", "attachment.unavailable", "HTTP 500")
 			return

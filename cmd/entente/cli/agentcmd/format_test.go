@@ -1,10 +1,15 @@
 package agentcmd
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/goldentest"
 )
 
 func TestNotificationWarnings(t *testing.T) {
@@ -35,4 +40,21 @@ func TestCSVHasNoFormulas(t *testing.T) {
 			t.Errorf("inertCell(%q) = %q, want %q", cell, got, want)
 		}
 	}
+}
+
+func TestWordsForAChangeThatWasNotMade(t *testing.T) {
+	var out strings.Builder
+	c := &cobra.Command{Use: "link"}
+	c.SetOut(&out)
+	for _, state := range []adminv1.ChangeState{
+		adminv1.ChangeState_CHANGE_STATE_PLANNED, adminv1.ChangeState_CHANGE_STATE_STALE, adminv1.ChangeState_CHANGE_STATE_REFUSED,
+	} {
+		fmt.Fprintln(&out, "#", state)
+		resp := &adminv1.LinkPairsResponse{System: "github", State: state, Local: &adminv1.PairedSide{}, Partner: &adminv1.PairedSide{}}
+		err := reportChange(c, "", resp, state, "00ff", func(w *render.Text) { writePairs(w, nil, "pairs.csv", resp) })
+		if isPlanned := state == adminv1.ChangeState_CHANGE_STATE_PLANNED; (err == nil) != isPlanned {
+			t.Errorf("%s: got the error %v", state, err)
+		}
+	}
+	goldentest.Check(t, "testdata/unmade_change.txt", out.String())
 }

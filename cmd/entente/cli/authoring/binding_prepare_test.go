@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
@@ -146,7 +147,7 @@ func (s *sqlSite) join(pact string) string {
 	s.Helper()
 	out := s.prepare(pact)
 	bound := s.run("init", "--pact", pact)
-	if strings.Contains(bound, "UNSURE") || strings.Contains(bound, "statements of the setup prevent") {
+	if strings.Contains(bound, "UNSURE") || strings.Contains(bound, setup.PreventableCollision) {
 		s.Errorf("config init needs a review:\n%s", bound)
 	}
 	return out
@@ -203,7 +204,7 @@ func TestPrepare(t *testing.T) {
 	t.Run("copy", func(t *testing.T) {
 		b := newPostgresSite(t, pg, "b", "copy")
 		b.sql(untidyPostgres + "INSERT INTO users (id) VALUES (1000000007)")
-		b.want(b.run("init", "--pact", pact, "--save", "-"), "sales.team.id, user.id, users.id: the ids can collide")
+		b.want(b.run("init", "--pact", pact, "--save", "-"), "sales.team.id, user.id, users.id: the ids can collide", setup.PreventableCollision)
 		b.join(pact)
 		b.want(b.sql(`INSERT INTO "user" DEFAULT VALUES RETURNING id; INSERT INTO payment (user_id, day) VALUES (1, '2030-01-01') RETURNING id`), "1000000008\n1000000000")
 	})
