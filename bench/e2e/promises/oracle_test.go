@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	patience   = flag.Duration("patience", 3*time.Minute, "the time that a change may take to arrive")
+	patience   = flag.Duration("patience", 3*time.Minute, "deadline for each change")
 	transcript = flag.Bool("transcript", false, "log the output of every command")
 )
 
