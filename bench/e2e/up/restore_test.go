@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 )
@@ -93,7 +92,7 @@ func TestBackupHasWhatARestoreNeeds(t *testing.T) {
 	must(t, os.CopyFS(filepath.Join(in.Dir, "files"), os.DirFS(lost.files)))
 	wantText(t, in.Up(lost.flags...), "https://127.0.0.1", "entente sync resume --all")
 	in.awaitPauses(4, 4)
-	wantText(t, in.Entente("audit"), "configuration reloaded", admin.ReasonRestored)
+	wantText(t, in.Entente("audit"), "configuration reloaded", " restored ")
 	in.Entente("sync", "resume", "--all")
 	openSQLite(t, filepath.Join(in.Dir, "files", "shop.db")).run("UPDATE customers SET name = 'Anna' WHERE id = 1")
 	openSQLite(t, filepath.Join(in.Dir, "files", "copy.db")).await("1:Zoë:- 2:Anna:gift 3:Anna:late")
