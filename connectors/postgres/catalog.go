@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -31,8 +32,9 @@ type layout struct {
 	// relations are the foreign keys that a write checks if it skips triggers.
 	relations []relation
 
-	serverVersion int  // 170002 for 17.2
-	commitTimes   bool // track_commit_timestamp is on
+	zone          *time.Location // of the connection; see needsZone
+	serverVersion int            // 170002 for 17.2
+	commitTimes   bool           // track_commit_timestamp is on
 }
 
 // hasCorrelationsSQL overlooks a correlations table that the role cannot read, because a role that only reads does not need it.
@@ -131,6 +133,9 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		l.Add(c)
 		l.numbers[r.Text(0)], l.baseTypes[r.Text(0)] = r.Int(9), r.Text(10)
 	}
+	if l.zone, err = zoneFor(ctx, s, t.conn.zone, sqlkit.ColumnType{Dialect: sqlkit.Postgres, Name: "timestamp without time zone"}); err != nil {
+		return nil, err
+	}
 	if err := t.loadConstraints(ctx, s, l); err != nil {
 		return nil, err
 	}
@@ -205,9 +210,7 @@ func newColumn(ctx context.Context, s session, r row, connectionZone *sqlkit.Zon
 		dot := strings.LastIndexByte(element, '.') + 1
 		t.Name = element[:dot] + "_" + element[dot:]
 	}
-	zone, err := connectionZone.For(t, func() (sqlkit.ServerZone, error) {
-		return sqlkit.ServerZoneOf(s.query(ctx, zoneSQL, sqlkit.ProbeJanuary, sqlkit.ProbeJuly))
-	})
+	zone, err := zoneFor(ctx, s, connectionZone, t)
 	if err != nil {
 		return nil, err
 	}

@@ -144,6 +144,9 @@ func (tx *transaction) sendGroups(ctx context.Context, statements []*statement, 
 		sql, params := g.query(outputs)
 		batch.ExecParams(sql, params, nil, nil, nil)
 	}
+	if slices.ContainsFunc(groups, func(g group) bool { return g[0].needsZone() }) {
+		batch.ExecParams(resetZoneSQL, nil, nil, nil, nil)
+	}
 	batch.ExecParams(runDeferredSQL, nil, nil, nil, nil)
 	batch.ExecPrepared(countName, countParams, nil, nil)
 

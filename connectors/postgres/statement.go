@@ -77,7 +77,7 @@ func (st *statement) sql(source, outputs string) string {
 	if st.lockSQL != "" {
 		return st.lockSQL
 	}
-	t, l, n := st.table, st.layout, 0
+	t, l, n, inZone := st.table, st.layout, 0, st.needsZone()
 	next := func() string {
 		if n++; source != "" {
 			return groupColumn(n)
@@ -89,21 +89,36 @@ func (st *statement) sql(source, outputs string) string {
 		expression := next()
 		if a.Delta {
 			expression = fmt.Sprintf("coalesce(%s, 0) + %s::numeric", a.Column.Quoted, expression)
-		} else if source != "" {
+		} else if source != "" || inZone {
 			expression += "::" + l.baseTypes[a.Column.Name]
+		}
+		if inZone && st.Write.Kind == connectors.WriteUpdate {
+			expression = "(" + l.selectInZone([]string{expression}, "") + ")"
 		}
 		names, values, sets = append(names, a.Column.Quoted), append(values, expression), append(sets, a.Column.Quoted+" = "+expression)
 	}
-	returning := " RETURNING " + st.verdictSQL() + ", " + l.KeyList() + outputs
+	verdict := st.verdictSQL()
+	if inZone {
+		verdict = "CASE WHEN " + toUTC + " IS NOT NULL THEN " + verdict + " END"
+	}
+	returning := " RETURNING " + verdict + ", " + l.KeyList() + outputs
 	if st.Write.Kind == connectors.WriteCreate {
 		into := "INSERT INTO " + t.quoted + " (" + strings.Join(names, ", ") + ") OVERRIDING SYSTEM VALUE "
+		from := ""
+		if source != "" {
+			from = " FROM " + source + " ORDER BY " + groupColumn(0)
+		}
 		switch {
+		case len(names) == 0 && inZone:
+			return "INSERT INTO " + t.quoted + " " + l.selectInZone(nil, "") + returning
 		case len(names) == 0:
 			return "INSERT INTO " + t.quoted + " DEFAULT VALUES" + returning
+		case inZone:
+			return into + l.selectInZone(values, from) + returning
 		case source == "":
 			return into + "VALUES (" + strings.Join(values, ", ") + ")" + returning
 		}
-		return into + "SELECT " + strings.Join(values, ", ") + " FROM " + source + " ORDER BY " + groupColumn(0) + returning
+		return into + "SELECT " + strings.Join(values, ", ") + from + returning
 	}
 
 	var key []string

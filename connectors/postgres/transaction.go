@@ -125,6 +125,9 @@ func (tx *transaction) send(ctx context.Context, statements []*statement, last b
 			batch.ExecParams(st.sql("", ""), st.appendParams(nil), nil, nil, nil)
 		}
 	}
+	if slices.ContainsFunc(statements, (*statement).needsZone) {
+		batch.ExecParams(resetZoneSQL, nil, nil, nil, nil)
+	}
 	if last {
 		batch.ExecParams(runDeferredSQL, nil, nil, nil, nil)
 	} else if len(statements) == 0 {
