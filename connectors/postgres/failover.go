@@ -89,10 +89,10 @@ func (t *logicalTable) AcceptRollback(ctx context.Context, r *connectors.Rollbac
 }
 
 // keySequenceSQL defines q as the ascending sequences of the columns $2 of table $1 that the role may use. A sequence belongs to a
-// column if it is its identity, or if its default mentions it.
+// column if it is its identity, or if its default mentions it. last is NULL if it has handed out no number since it was started.
 const keySequenceSQL = `
 WITH q AS (
-	SELECT seqrelid, seqincrement, coalesce(pg_sequence_last_value(seqrelid), 0) AS last
+	SELECT seqrelid, seqincrement, seqstart, pg_sequence_last_value(seqrelid) AS last
 	FROM (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = 'pg_class'::regclass AND refobjid = $1::oid
 			AND refobjsubid = ANY ($2::int[]) AND deptype = 'i'
 		UNION ALL SELECT refobjid FROM pg_attrdef d JOIN pg_depend ON classid = 'pg_attrdef'::regclass AND objid = d.oid
@@ -114,7 +114,7 @@ func (e executor) querySequence(ctx context.Context, l *layout, sql string, args
 
 // LastKey implements sqlkit.KeySequence.
 func (e executor) LastKey(ctx context.Context, l *layout) (int64, error) {
-	rows, err := e.querySequence(ctx, l, "SELECT last FROM q")
+	rows, err := e.querySequence(ctx, l, "SELECT coalesce(last, 0) FROM q")
 	if len(rows) == 0 {
 		return 0, err
 	}
@@ -123,10 +123,10 @@ func (e executor) LastKey(ctx context.Context, l *layout) (int64, error) {
 
 // SkipKeys implements sqlkit.KeySequence. It calls nextval, because setval needs another privilege, and could undo the calls of
 // an application that is inserting rows.
-func (e executor) SkipKeys(ctx context.Context, l *layout, last int64) error {
-	const distance = "($3::numeric - last) / seqincrement"
-	_, err := e.querySequence(ctx, l, "SELECT max(nextval(seqrelid)) FROM q, generate_series(1, CASE WHEN "+distance+" <= $4::numeric THEN "+distance+" END)",
-		strconv.FormatInt(last, 10), strconv.Itoa(maxSkippedKeys))
+func (e executor) SkipKeys(ctx context.Context, l *layout, used, last int64) error {
+	const sql = `SELECT max(nextval(seqrelid)) FROM q, coalesce(last, seqstart::numeric - seqincrement) passed, div($4::numeric - passed, seqincrement) distance,
+	generate_series(1, CASE WHEN passed < $3::numeric AND distance <= $5::numeric THEN distance END)`
+	_, err := e.querySequence(ctx, l, sql, strconv.FormatInt(used, 10), strconv.FormatInt(last, 10), strconv.Itoa(maxSkippedKeys))
 	return err
 }
 

@@ -40,7 +40,8 @@ FROM rel JOIN pg_attribute ON attrelid = rel.oid JOIN pg_type t ON t.oid = attty
 LEFT JOIN pg_attrdef d ON adrelid = attrelid AND adnum = attnum
 LEFT JOIN LATERAL (
 	SELECT n.nspname, s.relname, seqmin, seqmax, CASE WHEN has_sequence_privilege(seqrelid, 'SELECT, USAGE')
-		THEN coalesce(pg_sequence_last_value(seqrelid)::numeric + seqincrement, seqstart) END
+		THEN coalesce(pg_sequence_last_value(seqrelid)::numeric + seqincrement, seqstart) END,
+		has_sequence_privilege(seqrelid, 'SELECT') AND NOT has_sequence_privilege(seqrelid, 'USAGE')
 	FROM (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = 'pg_class'::regclass AND refobjid = attrelid
 			AND refobjsubid = attnum AND deptype = 'i'
 		UNION ALL SELECT refobjid FROM pg_depend WHERE classid = 'pg_attrdef'::regclass AND objid = d.oid AND refclassid = 'pg_class'::regclass) used
@@ -142,7 +143,7 @@ func inspectColumn(r row) *sqlschema.Column {
 		c.Expression = r.Text(4)
 	}
 	if r[7] != nil {
-		c.Sequence = &sqlschema.Sequence{Name: quoteIdent(r.Text(7), r.Text(8)), Min: r.Int64(9), Max: r.Int64(10), Next: r.Int64(11)}
+		c.Sequence = &sqlschema.Sequence{Name: quoteIdent(r.Text(7), r.Text(8)), Min: r.Int64(9), Max: r.Int64(10), Next: r.Int64(11), ReadOnly: r.Bool(12)}
 	}
 	return c
 }

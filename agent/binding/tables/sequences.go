@@ -280,6 +280,24 @@ func advanceOwnSequences(ctx context.Context, db sqlschema.Database, s *sqlschem
 	return statements, nil
 }
 
+// NeedsRangeCheck reports whether a TRUNCATE may have restarted a sequence of the places in a way that the connector cannot repair: a
+// PostgreSQL sequence that the user may not advance, or a MySQL counter that is below the partners' ids. It makes no query.
+func NeedsRangeCheck(s *sqlschema.Schema, places []*Place) bool {
+	for _, place := range families(places) {
+		for _, f := range ordered(place.View) {
+			c := place.Column(f.Name)
+			if c == nil || c.Sequence == nil || f.Column == nil || place.SendsOnly() {
+				continue
+			}
+			first := cmp.Or(f.Column.PartnerIDs, defaultPartnerIDs(s.Dialect, s.IDMax(place.Table, c)))
+			if c.Sequence.ReadOnly || s.Dialect == sqlkit.MySQL && c.Sequence.Next < first {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // ownRange returns the range of a PostgreSQL sequence in a pact without a partner; see advanceOwnSequences.
 func ownRange(s *sqlschema.Schema, t *sqlschema.Table, f *pact.Field, c *sqlschema.Column) sqlschema.Range {
 	r := sqlschema.Range{Min: c.Sequence.Min, Max: c.Sequence.Max}

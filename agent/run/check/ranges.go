@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
 )
 
@@ -26,7 +28,7 @@ type collisionsBySystem map[int][]tables.Collision
 
 // checkOwnRanges checks that the databases of a pact without partners generate different ids.
 func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results []*report) {
-	databases := ownDatabases(c, p, results)
+	databases := ownDatabases(c, p, func(i int) bool { return results[i].canSync() })
 	if len(p.Members) != 1 || len(databases) < 2 {
 		return
 	}
@@ -47,19 +49,59 @@ func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results [
 			if slices.ContainsFunc(results[i].results, func(r *adminv1.Problem) bool { return r.Message == describeCollision(collision) }) {
 				continue // the check of its own table has found it
 			}
-			collision.Problem = strings.Replace(collision.Problem, "another side", "the other database", 1)
-			results[i].remark(problem.Warning, describeCollision(collision))
+			results[i].remark(problem.Warning, describeOwnCollision(collision))
 		}
 	}
 }
 
-// ownDatabases returns the databases that have tables in p, with the systems that have passed their checks.
-func ownDatabases(c *spec.Config, p *pact.Pact, results []*report) (all []ownDatabase) {
+// addRestartedSequences adds to warnings the statements for the sequences of the bindings that a TRUNCATE has restarted, in the
+// pacts without partners. It inspects both databases, but only if schema gives a reason.
+func addRestartedSequences(ctx context.Context, c *spec.Config, schema *sqlschema.Schema, bindings []*binding.Binding, warnings map[string][]string) error {
+	checked := map[crdt.Pact]bool{}
+	for _, b := range bindings {
+		p := c.Pact(b.Pact())
+		if len(p.Members) != 1 || checked[p.Name] {
+			continue
+		}
+		// A missing table is left to the system's own check.
+		if places, err := tables.Locate(p, schema, map[crdt.Type]tables.Choice{b.Record(): tables.ChoiceOf(b)}); err != nil || !tables.NeedsRangeCheck(schema, places) {
+			continue
+		}
+		checked[p.Name] = true
+		databases := ownDatabases(c, p, func(int) bool { return true })
+		if len(databases) != 2 {
+			continue
+		}
+		found, err := ownCollisions(ctx, c, p, databases)
+		if err != nil {
+			return err
+		}
+		for i, collisions := range found {
+			name := c.Systems[i].Binding.System()
+			isOwn := lists.ContainsBy(bindings, (*binding.Binding).System, name)
+			for _, collision := range collisions {
+				if isOwn && len(collision.Statements) > 0 && !slices.Contains(warnings[name], describeCollision(collision)) {
+					warnings[name] = append(warnings[name], describeOwnCollision(collision))
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// describeOwnCollision is describeCollision for a pact without partners.
+func describeOwnCollision(c tables.Collision) string {
+	c.Problem = strings.Replace(c.Problem, "another side", "the other database", 1)
+	return describeCollision(c)
+}
+
+// ownDatabases returns the databases that have tables in p, with the systems whose index is usable.
+func ownDatabases(c *spec.Config, p *pact.Pact, usable func(int) bool) (all []ownDatabase) {
 	for _, conn := range c.Connections {
 		db, ok := conn.Connection.(sqlschema.Database)
 		own := ownDatabase{Database: db}
 		for i := range c.Systems {
-			if s := &c.Systems[i]; ok && s.Connection == conn.Name && results[i].canSync() && isCopy(c, s.Binding) && s.Binding.Pact() == p.Name {
+			if s := &c.Systems[i]; ok && s.Connection == conn.Name && usable(i) && isCopy(c, s.Binding) && s.Binding.Pact() == p.Name {
 				own.systems = append(own.systems, i)
 			}
 		}

@@ -35,6 +35,9 @@ func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bi
 			warnings[b.System()] = append(warnings[b.System()], describeCollision(collision))
 		}
 	}
+	if err := addRestartedSequences(ctx, c, schema, bindings, warnings); err != nil { // the other database may be down
+		c.Log.Debug("cannot check the ranges of ids", "connection", conn.Name, "error", err)
+	}
 	for _, drift := range findDrift(c, schema, bindings) {
 		if warning := drift.Warning(); warning != "" {
 			system := drift.Bound[0].Binding.System()

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 // The entry LastTransactionKey begins with the mark that connectors.Rollback describes. Env.State has the highest mark. A standby or
@@ -31,8 +32,9 @@ const (
 type KeySequence[L Loaded] interface {
 	// LastKey returns the last number that the sequence has handed out, or 0 if there is none.
 	LastKey(ctx context.Context, l L) (int64, error)
-	// SkipKeys advances the sequence so that its next number is above last. It never sets the sequence back.
-	SkipKeys(ctx context.Context, l L, last int64) error
+	// SkipKeys advances the sequence so that its next number is above last, unless it is above used already. It never sets the
+	// sequence back.
+	SkipKeys(ctx context.Context, l L, used, last int64) error
 }
 
 // markState is the state of a database at its highest mark.
@@ -40,6 +42,8 @@ type markState struct {
 	Highest int64  `json:"highest"`            // 0 if the database is not known to have a mark
 	Server  string `json:"server,omitempty"`   // "" if it is not known
 	LastKey int64  `json:"last_key,omitempty"` // see KeySequence
+	// FormerKey is LastKey from before the sequence may have been restarted, or 0 once the sequence has passed it; see reserveKeys.
+	FormerKey int64 `json:"former_key,omitempty"`
 	// Rows is where the table's rows were when they were last known not to be replaced.
 	Rows storedRows `json:"rows,omitzero"`
 }
@@ -151,6 +155,12 @@ func (t *Table[L]) noteCommit(id string, l *Layout, lastKey int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if mark := parseMark(id); mark > max(m.Highest, m.lost) {
+		if lastKey != 0 {
+			// A mark may follow a TRUNCATE before FindRollback notices it.
+			if m.FormerKey = cmp.Or(m.FormerKey, m.LastKey); lastKey >= m.FormerKey {
+				m.FormerKey = 0
+			}
+		}
 		m.Highest, m.Server, m.LastKey = mark, l.Server, cmp.Or(lastKey, m.LastKey)
 		m.recent = append(m.recent[max(0, len(m.recent)-maxRecentMarks):], mark)
 	}
@@ -217,17 +227,16 @@ func (t *Table[L]) AcceptRollback(ctx context.Context, r *connectors.Rollback) e
 	if err != nil {
 		return t.Fail("accept the restore of", err)
 	}
-	if r.Replaced { // a reload may be about to take the same keys from the sequence
-		known.LastKey = 0
-	}
-	if err := t.skipKeys(ctx, known.LastKey); err != nil { // the check of the sequences reports it if that matters
-		t.Env.Log.Warn("cannot advance the sequence past the ids that were used before the database went back in time",
-			"table", t.Name, "reason", t.exec.Classify(err).Err.Message)
+	if !r.Replaced { // a reload may be about to take the same keys from the sequence
+		t.skipKeys(ctx, known.LastKey, known.LastKey)
 	}
 	t.recent.forget()
 	m := &t.marks
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if r.Replaced {
+		m.FormerKey = cmp.Or(m.FormerKey, m.LastKey)
+	}
 	if m.replaced = false; m.compared != nil {
 		m.Rows = storedRowsOf(m.compared)
 	}
@@ -241,16 +250,45 @@ func (t *Table[L]) AcceptRollback(ctx context.Context, r *connectors.Rollback) e
 	return t.Fail("accept the restore of", t.saveMarks())
 }
 
-func (t *Table[L]) skipKeys(ctx context.Context, last int64) error {
+// skipKeys calls KeySequence.SkipKeys. A failure is only logged, because the check of the sequences reports it if it matters.
+func (t *Table[L]) skipKeys(ctx context.Context, used, last int64) {
 	sequence, ok := t.exec.(KeySequence[L])
 	if !ok || last == 0 {
-		return nil
+		return
+	}
+	l, err := t.Layout(ctx, nil)
+	if err == nil {
+		err = sequence.SkipKeys(ctx, l, used, last)
+	}
+	if err != nil {
+		t.Env.Log.Warn("cannot advance the sequence past the ids that were used before the database went back in time",
+			"table", t.Name, "reason", t.exec.Classify(err).Err.Message)
+	}
+}
+
+// reserveKeys returns a restarted sequence to its former position if ws put back a row whose key it would hand out again, as after a
+// rejected TRUNCATE ... RESTART IDENTITY. The keys of the other sides are above that position or below the sequence, and move nothing.
+func (t *Table[L]) reserveKeys(ctx context.Context, ws []connectors.Write) {
+	known, _ := t.loadMarks() // the write reports an error
+	if known.FormerKey == 0 {
+		return
 	}
 	l, err := t.Layout(ctx, nil)
 	if err != nil {
-		return err
+		return
 	}
-	return sequence.SkipKeys(ctx, l, last)
+	var used []int64
+	for i := range ws {
+		for _, c := range l.Base().Key {
+			text, _ := literal.Format(ws[i].Fields[c.Name])
+			if n, err := strconv.ParseInt(text, 10, 64); err == nil && ws[i].Kind == connectors.WriteCreate && n <= known.FormerKey {
+				used = append(used, n)
+			}
+		}
+	}
+	if len(used) > 0 {
+		t.skipKeys(ctx, slices.Max(used), known.FormerKey)
+	}
 }
 
 // MarkSynced raises the mark if the agent has seen changes: now, or before a call that could not write. A failure

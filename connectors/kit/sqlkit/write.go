@@ -47,6 +47,9 @@ func (t *Table[L]) write(ctx context.Context, ws []connectors.Write, m Mode) []c
 		defer unlock()
 		err = t.prepare(ctx, ws, m)
 	}
+	if err == nil && m == Commit {
+		t.reserveKeys(ctx, ws)
+	}
 	if err == nil {
 		b := &writer[L]{Table: t, mode: m, grouped: true}
 		columns := t.ColumnsDigest()

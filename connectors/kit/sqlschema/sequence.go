@@ -15,6 +15,8 @@ type Sequence struct {
 	Next int64
 	// Min and Max are a PostgreSQL sequence's bounds.
 	Min, Max int64
+	// ReadOnly means that the user may read a PostgreSQL sequence, but not advance it.
+	ReadOnly bool
 	// Fixed means that it cannot be moved as it is: an SQLite table without AUTOINCREMENT. KeyClause is then the
 	// part of the table's definition after which that word belongs, or "" if that is not certain.
 	Fixed     bool
