@@ -37,7 +37,7 @@ func (s *shop) verifyCustomers() (st scan.Scan) {
 func TestVerifyCountsABlockedDeleteAsDiffering(t *testing.T) {
 	t.Parallel()
 	_, _, globex, _ := newBlockedDelete(t)
-	if got := globex.verifyCustomers().Checked(); got != (verified.Counts{Differing: 1}) {
+	if got := globex.verifyCustomers().Checked(); got != (verified.Counts{Differing: 1, InInbox: 1}) {
 		t.Errorf("got %+v, want one differing record", got)
 	}
 }

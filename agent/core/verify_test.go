@@ -351,7 +351,7 @@ func TestPeriodicSweepHasAResultAndFollowsUp(t *testing.T) {
 	acme.edit(keys[1], "title", "not listed")
 	w.now += dayMillis
 	acme.runWithoutPolling(time.Minute)
-	if r := acme.latestResult(); r.Counts != (verified.Counts{Equal: 2, UnderWay: 1, Differing: 1}) || !r.Full {
+	if r := acme.latestResult(); r.Counts != (verified.Counts{Equal: 2, UnderWay: 1, Differing: 1, InInbox: 1}) || !r.Full {
 		t.Errorf("after the sweep: %+v", r)
 	}
 	acme.edit(keys[0], "status", "new")

@@ -81,7 +81,8 @@ type System struct {
 	FailingNoteSince time.Time
 }
 
-// Verified counts the records of the last comparison of a system with its pact. It is zero if there was none.
+// Verified counts the records of the last comparison of a system with its pact. It is zero if there was none. Differing leaves out
+// the records whose holds are problems of their own.
 type Verified struct {
 	At                             time.Time
 	Checked, Differing, Unreadable uint64

@@ -165,7 +165,7 @@ func (v *inboxView) problemEntries() (all []*inboxEntry, err error) {
 				return nil, err
 			}
 			e.Kind, e.Actions, e.systems = adminv1.InboxItem_KIND_DIFFERENCE, []adminv1.InboxAction{admin.Repair}, []string{p.Subject}
-			e.Records, e.Changes = uint32(last.Differing), uint32(last.Differing)
+			e.Records, e.Changes = uint32(last.Unexplained()), uint32(last.Unexplained())
 		}
 		all = append(all, e)
 	}

@@ -144,7 +144,7 @@ func (v *inboxView) collectDifferences(e *inboxEntry, page *recordPage) error {
 	system := v.System(e.systems[0])
 	findings := verified.Findings{System: system.Name, Slot: string(model.VerifySlot)}
 	return findings.Each(v.tx, nil, func(subject verified.Subject, found verified.Finding) error {
-		if found.Outcome != verified.Differing {
+		if found.Outcome != verified.Differing || verified.IsInInbox(found.Differences) {
 			return nil
 		}
 		page.add(0, fmt.Sprintf("%20s %s", subject.Key, found.Record), recordRow{describe: func() (*adminv1.InboxRecord, error) {

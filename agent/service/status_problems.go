@@ -87,7 +87,7 @@ func (s *System) facts(t *txn.Txn, status *adminv1.SystemStatus, outbox uint32) 
 	}
 	f.FailingNoteSince, f.FailingNote = s.Notes.OldestFailure()
 	last, _, err := verified.Latest(t.Tx, s.Name)
-	f.Verified = health.Verified{At: time.UnixMilli(last.FinishedMillis), Checked: last.Checked(), Differing: last.Differing, Unreadable: last.Unreadable}
+	f.Verified = health.Verified{At: time.UnixMilli(last.FinishedMillis), Checked: last.Checked(), Differing: last.Unexplained(), Unreadable: last.Unreadable}
 	return f, err
 }
 

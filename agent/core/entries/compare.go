@@ -64,6 +64,7 @@ func (c *comparison) add(child crdt.RecordID, d verified.Difference) {
 	for _, f := range []crdt.Field{d.Field, ""} {
 		if h, held := p.Hold(child, f); held {
 			d = p.Explain(d, &h)
+			d.InInbox = !h.Quiet
 			break
 		}
 	}

@@ -42,10 +42,13 @@ func (c check) isSweep() bool { return c.slot == model.SweepSlot }
 // Checked returns how many records a check has counted under each outcome.
 func (s Scan) Checked() verified.Counts { return verified.DecodeCounts(s.Outcomes) }
 
-// count adds n, which may be negative, to the number of records with an outcome.
-func (c check) count(outcome verified.Outcome, n int) {
+// count adds n, which may be negative, to the number of records with an outcome. differences are those of the records.
+func (c check) count(outcome verified.Outcome, differences []verified.Difference, n int) {
 	counts := c.Checked()
 	*counts.Of(outcome) += uint64(n)
+	if outcome == verified.Differing && len(differences) < maxDifferences && verified.IsInInbox(differences) { // a finding may lack the others
+		counts.InInbox += uint64(n)
+	}
 	c.Outcomes = verified.EncodeCounts(counts)
 }
 

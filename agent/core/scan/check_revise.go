@@ -157,8 +157,8 @@ func revise(t *txn.Txn, system string, slot model.ScanSlot, s verified.Subject, 
 	v.Differences = slices.DeleteFunc(v.Differences, func(d verified.Difference) bool { return d.Reason == verified.Sending })
 	outcome := verified.OutcomeOf(v.Differences)
 	// Move the record from its old outcome to the new outcome. An Ignored record is not meant to be shared, and no longer counts.
-	if c.count(found.Outcome, -1); !v.Ignored {
-		c.count(outcome, 1)
+	if c.count(found.Outcome, found.Differences, -1); !v.Ignored {
+		c.count(outcome, v.Differences, 1)
 	}
 	// The finding is stored even if the record is now equal, so that a running check does not count the record again.
 	if err := c.put(s, &v, outcome, ""); err != nil {

@@ -90,7 +90,7 @@ func (c check) settle(s verified.Subject, v *Verdict) error {
 		return nil
 	}
 	outcome := verified.OutcomeOf(v.Differences)
-	c.count(outcome, 1)
+	c.count(outcome, v.Differences, 1)
 	if outcome > verified.Intended || len(v.Differences) > 0 && !c.isSweep() {
 		return c.put(s, v, outcome, "")
 	}
@@ -235,7 +235,7 @@ func (c check) revisitUncreated(s verified.Subject) error {
 	}
 	// The sweep needs no read, because the read-back of the new copy has just been synced.
 	if c.isSweep() {
-		c.count(verified.Equal, 1)
+		c.count(verified.Equal, nil, 1)
 		return nil
 	}
 	return c.want(sh.Key)
@@ -256,7 +256,7 @@ func (c check) reopen() error {
 				return err
 			}
 		}
-		c.count(found.Outcome, -1)
+		c.count(found.Outcome, found.Differences, -1)
 		c.Unsettled++
 		c.t.SpendRow()
 		// The new finding has the zero outcome, Unsettled.

@@ -30,6 +30,12 @@ func IsSkipped(tx store.Tx, h *model.Hold) (bool, error) {
 // ExplainHold returns a difference that a verification has found, with the reason that h gives for it; see [model.Hold.Explain].
 func ExplainHold(tx store.Tx, d verified.Difference, h *model.Hold) (verified.Difference, error) {
 	decision, err := DecisionOn(tx, h)
+	if err != nil {
+		return d, err
+	}
+	// h may be a hold that only a dry run has opened. An undecided hold gets its item when the table has been compared.
+	stored, open, err := GetHold(tx, h.System, h.Record, h.Field)
+	d.InInbox = open && stored.Code == h.Code && (!stored.Quiet || isUndecided(&stored))
 	return h.Explain(d, decision), err
 }
 

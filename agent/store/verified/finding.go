@@ -1,6 +1,8 @@
 package verified
 
 import (
+	"slices"
+
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -105,6 +107,8 @@ type Difference struct {
 	Code, Message string
 	// Outgoing means that the change is the system's, for Drifted and Held.
 	Outgoing bool
+	// InInbox means that the cause is an open hold, which has an item in the inbox.
+	InInbox bool
 }
 
 // OutcomeOf returns the outcome of a record with the given differences.
@@ -114,6 +118,12 @@ func OutcomeOf(differences []Difference) Outcome {
 		outcome = max(outcome, differences[i].Reason.Outcome())
 	}
 	return outcome
+}
+
+// IsInInbox reports whether a record differs, and does so only because of holds that the inbox has.
+func IsInInbox(differences []Difference) bool {
+	isUnexplained := func(d Difference) bool { return d.Reason.Outcome() == Differing && !d.InInbox }
+	return OutcomeOf(differences) == Differing && !slices.ContainsFunc(differences, isUnexplained)
 }
 
 // Subject names a record: by its local key, or by its ID if the system does not have it. The zero Subject is the
@@ -182,6 +192,7 @@ func encodeFinding(f Finding) *agentv1.Finding {
 	for _, d := range f.Differences {
 		m.Differences = append(m.Differences, &agentv1.Difference{
 			Kind: string(d.Kind), Field: string(d.Field), Entry: d.Entry, Reason: string(d.Reason), Code: d.Code, Message: d.Message, Outgoing: d.Outgoing,
+			InInbox: d.InInbox,
 		})
 	}
 	return m
@@ -194,6 +205,7 @@ func decodeFinding(dec *table.Decoder, m *agentv1.Finding) Finding {
 	for _, d := range m.Differences {
 		f.Differences = append(f.Differences, Difference{
 			Kind: Kind(d.Kind), Field: crdt.Field(d.Field), Entry: d.Entry, Reason: Reason(d.Reason), Code: d.Code, Message: d.Message, Outgoing: d.Outgoing,
+			InInbox: d.InInbox,
 		})
 	}
 	return f

@@ -26,6 +26,8 @@ type Counts struct {
 	UnderWay   uint64 // a change is on its way, and needs no action
 	Unreadable uint64 // could not be compared, or only in part
 	Differing  uint64 // differs, is missing or is extra
+	// InInbox is the part of Differing for which [IsInInbox] is true.
+	InInbox uint64
 }
 
 // Of returns the count for an outcome other than Unsettled.
@@ -37,6 +39,9 @@ func (c *Counts) Of(o Outcome) *uint64 {
 func (c Counts) Checked() uint64 {
 	return c.Equal + c.Intended + c.UnderWay + c.Unreadable + c.Differing
 }
+
+// Unexplained returns the number of records that differ for another reason than an item of the inbox.
+func (c Counts) Unexplained() uint64 { return c.Differing - min(c.InInbox, c.Differing) }
 
 // InSync reports whether all records were compared and none needs an action.
 func (c Counts) InSync() bool { return c.Differing == 0 && c.Unreadable == 0 }
@@ -61,10 +66,12 @@ func decodeResult(_ *table.Decoder, m *agentv1.VerifyResult) Result {
 
 // EncodeCounts returns the stored form of c.
 func EncodeCounts(c Counts) *agentv1.VerifyCounts {
-	return &agentv1.VerifyCounts{Equal: c.Equal, Intended: c.Intended, UnderWay: c.UnderWay, Unreadable: c.Unreadable, Differing: c.Differing}
+	return &agentv1.VerifyCounts{Equal: c.Equal, Intended: c.Intended, UnderWay: c.UnderWay, Unreadable: c.Unreadable, Differing: c.Differing, InInbox: c.InInbox}
 }
 
 // DecodeCounts is the inverse of EncodeCounts. m may be nil.
 func DecodeCounts(m *agentv1.VerifyCounts) Counts {
-	return Counts{Equal: m.GetEqual(), Intended: m.GetIntended(), UnderWay: m.GetUnderWay(), Unreadable: m.GetUnreadable(), Differing: m.GetDiffering()}
+	return Counts{
+		Equal: m.GetEqual(), Intended: m.GetIntended(), UnderWay: m.GetUnderWay(), Unreadable: m.GetUnreadable(), Differing: m.GetDiffering(), InInbox: m.GetInInbox(),
+	}
 }

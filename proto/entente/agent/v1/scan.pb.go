@@ -213,12 +213,14 @@ func (x *VerifyResult) GetCounts() *VerifyCounts {
 
 // VerifyCounts counts records by the outcome of their comparison. Each record is counted once.
 type VerifyCounts struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Equal         uint64                 `protobuf:"varint,1,opt,name=equal" json:"equal,omitempty"`
-	Differing     uint64                 `protobuf:"varint,2,opt,name=differing" json:"differing,omitempty"`
-	UnderWay      uint64                 `protobuf:"varint,3,opt,name=under_way,json=underWay" json:"under_way,omitempty"`
-	Intended      uint64                 `protobuf:"varint,4,opt,name=intended" json:"intended,omitempty"`
-	Unreadable    uint64                 `protobuf:"varint,5,opt,name=unreadable" json:"unreadable,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Equal      uint64                 `protobuf:"varint,1,opt,name=equal" json:"equal,omitempty"`
+	Differing  uint64                 `protobuf:"varint,2,opt,name=differing" json:"differing,omitempty"`
+	UnderWay   uint64                 `protobuf:"varint,3,opt,name=under_way,json=underWay" json:"under_way,omitempty"`
+	Intended   uint64                 `protobuf:"varint,4,opt,name=intended" json:"intended,omitempty"`
+	Unreadable uint64                 `protobuf:"varint,5,opt,name=unreadable" json:"unreadable,omitempty"`
+	// The part of differing that the inbox has as holds.
+	InInbox       uint64 `protobuf:"varint,6,opt,name=in_inbox,json=inInbox" json:"in_inbox,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -284,6 +286,13 @@ func (x *VerifyCounts) GetIntended() uint64 {
 func (x *VerifyCounts) GetUnreadable() uint64 {
 	if x != nil {
 		return x.Unreadable
+	}
+	return 0
+}
+
+func (x *VerifyCounts) GetInInbox() uint64 {
+	if x != nil {
+		return x.InInbox
 	}
 	return 0
 }
@@ -1035,6 +1044,7 @@ type Difference struct {
 	Code          string                 `protobuf:"bytes,5,opt,name=code" json:"code,omitempty"`
 	Message       string                 `protobuf:"bytes,6,opt,name=message" json:"message,omitempty"`
 	Outgoing      bool                   `protobuf:"varint,7,opt,name=outgoing" json:"outgoing,omitempty"`
+	InInbox       bool                   `protobuf:"varint,8,opt,name=in_inbox,json=inInbox" json:"in_inbox,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1118,6 +1128,13 @@ func (x *Difference) GetOutgoing() bool {
 	return false
 }
 
+func (x *Difference) GetInInbox() bool {
+	if x != nil {
+		return x.InInbox
+	}
+	return false
+}
+
 var File_entente_agent_v1_scan_proto protoreflect.FileDescriptor
 
 const file_entente_agent_v1_scan_proto_rawDesc = "" +
@@ -1127,7 +1144,7 @@ const file_entente_agent_v1_scan_proto_rawDesc = "" +
 	"\x0estarted_millis\x18\x01 \x01(\x03R\rstartedMillis\x12'\n" +
 	"\x0ffinished_millis\x18\x02 \x01(\x03R\x0efinishedMillis\x12\x12\n" +
 	"\x04full\x18\x03 \x01(\bR\x04full\x126\n" +
-	"\x06counts\x18\x04 \x01(\v2\x1e.entente.agent.v1.VerifyCountsR\x06counts\"\x9b\x01\n" +
+	"\x06counts\x18\x04 \x01(\v2\x1e.entente.agent.v1.VerifyCountsR\x06counts\"\xb6\x01\n" +
 	"\fVerifyCounts\x12\x14\n" +
 	"\x05equal\x18\x01 \x01(\x04R\x05equal\x12\x1c\n" +
 	"\tdiffering\x18\x02 \x01(\x04R\tdiffering\x12\x1b\n" +
@@ -1135,7 +1152,8 @@ const file_entente_agent_v1_scan_proto_rawDesc = "" +
 	"\bintended\x18\x04 \x01(\x04R\bintended\x12\x1e\n" +
 	"\n" +
 	"unreadable\x18\x05 \x01(\x04R\n" +
-	"unreadable\"\xbb\x0e\n" +
+	"unreadable\x12\x19\n" +
+	"\bin_inbox\x18\x06 \x01(\x04R\ainInbox\"\xbb\x0e\n" +
 	"\x04Scan\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.entente.agent.v1.Scan.KindR\x04kind\x122\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1c.entente.agent.v1.Scan.StateR\x05state\x12%\n" +
@@ -1234,7 +1252,7 @@ const file_entente_agent_v1_scan_proto_rawDesc = "" +
 	"\vdifferences\x18\x04 \x03(\v2\x1c.entente.agent.v1.DifferenceR\vdifferences\x12\x18\n" +
 	"\aomitted\x18\x05 \x01(\x04R\aomitted\x12 \n" +
 	"\vfingerprint\x18\x06 \x01(\tR\vfingerprint\x12\x14\n" +
-	"\x05reads\x18\a \x01(\x04R\x05reads\"\xae\x01\n" +
+	"\x05reads\x18\a \x01(\x04R\x05reads\"\xc9\x01\n" +
 	"\n" +
 	"Difference\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
@@ -1243,7 +1261,8 @@ const file_entente_agent_v1_scan_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04code\x18\x05 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12\x1a\n" +
-	"\boutgoing\x18\a \x01(\bR\boutgoingBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\boutgoing\x18\a \x01(\bR\boutgoing\x12\x19\n" +
+	"\bin_inbox\x18\b \x01(\bR\ainInboxBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_agent_v1_scan_proto_rawDescOnce sync.Once
