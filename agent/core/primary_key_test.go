@@ -232,7 +232,7 @@ func (db *database) restoreReplaced(table string) {
 	if len(all) != 1 {
 		db.w.fatalf("overwritten values: %+v, want one", all)
 	}
-	db.runRestoreCommand(event.RestoreCommand{NowMillis: db.clock(), Pact: "ops", Record: all[0].Record, Field: all[0].Field, Op: all[0].ID(db.cfg)})
+	db.runRestoreCommand(event.RestoreCommand{NowMillis: db.clock(), Pact: "ops", Type: crdt.Type(table), Record: all[0].Record, Field: all[0].Field, Op: all[0].ID(db.cfg)})
 	db.w.settle()
 }
 

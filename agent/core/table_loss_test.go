@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -163,10 +164,7 @@ func TestRejectionTakesBackACascade(t *testing.T) {
 
 // reload replaces all rows of the orders, and lets the agent compare them.
 func (db *database) reload(rows ...string) {
-	for key := range db.tables["order"].rows {
-		db.remove("order", key)
-	}
-	slices.Sort(db.tables["order"].changes)
+	db.remove("order", slices.Sorted(maps.Keys(db.tables["order"].rows))...)
 	db.put(rows...)
 	db.step(event.Restored{NowMillis: db.clock(), System: "order", Rollback: connectors.Rollback{Replaced: true}})
 	db.w.drain()

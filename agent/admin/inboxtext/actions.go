@@ -145,7 +145,8 @@ func labelTemplate(item *adminv1.InboxItem, action adminv1.InboxAction) Label {
 		return Label{"Change {other} too", "Missing rows are deleted on every side, and changed and new rows are sent.", "Approved {changes}."}
 	case action == admin.Reject && isReload:
 		return Label{
-			"Put {system} back as it was", "Missing rows come back, changed rows get their earlier values, and the new rows in this list are deleted.", "Rejected {changes}.",
+			"Put {system} back as it was", "Missing rows come back, changed rows get their earlier values, and the new rows in this list are deleted. " +
+				"You can restore the overwritten values, and undo the deletes.", "Rejected {changes}.",
 		}
 	case action == admin.Approve && strings.HasSuffix(item.Code, "_out"):
 		return Label{answer[0].Text, answer[0].Warning, "Approved {changes}. The receiving side may ask for an approval too."}

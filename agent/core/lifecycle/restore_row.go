@@ -149,7 +149,15 @@ func (r *restoredRow) checkUndeleted() RestoreResult {
 		r.closeRowHold()
 		return RestoreNone
 	}
+	hasNewValues := slices.ContainsFunc(fields, func(f crdt.Field) bool { return plan.HasNewValue(p.Fields, f) })
+	// The deleted record lacks these values, so an undo could bring the row back only if it is a record of its own.
+	if hasNewValues && isReplaced(p.Planner) {
+		r.closeRowHold()
+		releaseRow(p.Planner, "the table was truncated or replaced, and another row has the primary key of the deleted row")
+		return RestorePending
+	}
 	if r.isRejected("") {
+		plan.KeepNewValues(p.Fields)
 		if discardRestoredState(p) {
 			return RestorePending
 		}
@@ -229,9 +237,9 @@ func (r *restoredRow) checkField(f crdt.Field) {
 		plan.HoldAmbiguousCounter(p.Fields, f, crdt.OpID{})
 		return
 	// The pact's value is written if an operator has decided so, or if the value is certainly old and is obsolete anyway. The last
-	// argument says whether the value is certainly old. If it is not, it is kept as a conflict, because a user may have written it.
+	// argument says whether the value has synced before. Any other value is kept as a conflict, because no other system has it.
 	case r.isRejected(f), obsolete && found.Cause == plan.CauseMissed && (!held || r.isCertain(f)):
-		plan.WriteMissedAgain(p.Fields, f, found.Cause == plan.CauseMissed && (!held || r.isCertain(f)))
+		plan.WriteMissedAgain(p.Fields, f, found.Cause == plan.CauseMissed && (!held || r.isEarlier(f)))
 	default:
 		if !held {
 			r.holdField(f, found)
@@ -259,6 +267,12 @@ func (r *restoredRow) holdField(f crdt.Field, found plan.Finding) {
 func (r *restoredRow) isCertain(f crdt.Field) bool {
 	h, _ := r.Hold(r.ID, f)
 	return h.Message == missedUpdate || h.Message == replacedChanged
+}
+
+// isEarlier reports whether a held field is known to have a value that has synced before.
+func (r *restoredRow) isEarlier(f crdt.Field) bool {
+	h, _ := r.Hold(r.ID, f)
+	return h.Message == missedUpdate
 }
 
 // holdRow holds a missed insert or delete, unless an operator has approved the row's present state. ask is passed on to hold.

@@ -81,6 +81,8 @@ func applyAction(r *run, action plan.Action) error {
 		return fields.SetLoop(t, system, id, a.Field, a.Loop)
 	case plan.SetDefended:
 		return fields.SetDefended(t, system, id, a.Field, a.Edit)
+	case plan.NoteRejected:
+		return record.NoteRejected(t, r.Pact, id, a.FoundMillis)
 	case plan.KeepOverwritten:
 		// A follower only receives another record's status and comments. That is why its edit was not shared.
 		if r.Shadow.IsFollower() {

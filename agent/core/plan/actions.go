@@ -41,6 +41,9 @@ type (
 		Field crdt.Field
 		Edit  *DefendedEdit
 	}
+	// NoteRejected follows the sharing of a rejected row as deleted. It lets an undo bring the row back. FoundMillis is when the
+	// agent first read the row.
+	NoteRejected struct{ FoundMillis int64 }
 	// KeepOverwritten stores local values that the agent replaces although they were never shared, so that an operator can restore
 	// them. An example is a user's edit of a field that this system only receives.
 	KeepOverwritten struct {
@@ -367,6 +370,7 @@ func (EmitAfter) isAction()         {}
 func (SetShadow) isAction()         {}
 func (SetLoop) isAction()           {}
 func (SetDefended) isAction()       {}
+func (NoteRejected) isAction()      {}
 func (KeepOverwritten) isAction()   {}
 func (OpenHold) isAction()          {}
 func (Refuse) isAction()            {}

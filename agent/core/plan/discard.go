@@ -26,9 +26,12 @@ func DiscardSkippedEdits(p *FieldPlanner, open *Intent) {
 		}
 		// An edit that the brake has stopped, or a value of unknown source, is overwritten with the pact's value. Any other
 		// skipped edit stays in the system until the pact has a newer version.
-		if h.Code == model.BrakeChangeOut.Code() || h.Code == model.CodeUnrecognized {
+		switch {
+		case h.Code == model.BrakeChangeOut.Code() && revertUnversioned(p, f, observed):
+			p.Requeue() // Capture continues the revert
+		case h.Code == model.BrakeChangeOut.Code(), h.Code == model.CodeUnrecognized:
 			revertToPactValue(p, f, observed)
-		} else {
+		default:
 			setShadow(p, f, shadow.Field{Observed: shadow.ValuesOf(observed), Version: p.Shadow.Field(f).Version, Unshared: shadow.UnsharedDiscarded})
 		}
 		closeFieldHold(p, f)
@@ -45,12 +48,30 @@ func DiscardLocal(p *FieldPlanner) {
 	}
 }
 
-// discardLocal keeps the local value if the pact never had a value for f. There is nothing to write back, so Capture emits the
-// local value as an edit.
+// discardLocal keeps the local value if the pact never had a value for f, except in a table. There is nothing to write back, so
+// Capture emits the local value as an edit.
 func (scalar) discardLocal(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 	if !desiredRegister(p, f).IsZero() {
 		revertToPactValue(p, f, observed)
+		return
 	}
+	revertUnversioned(p, f, observed)
+}
+
+// revertUnversioned starts to write the shadow's value back to a column that has no version in the pact, as when it has always been
+// NULL. It keeps the local value for a restore, and reports whether f is such a column.
+func revertUnversioned(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
+	old, life := p.Shadow.Field(f).Observed, p.Life(p.Shadow.ID)
+	isColumn := p.Sys.Capabilities.Table && p.Sys.Binding.Receives(f) && !f.IsPart() && KindOf(p.Pact, f).Versioned()
+	if !isColumn || !desiredRegister(p, f).IsZero() || old == "" || old.Equal(observed) {
+		return false
+	}
+	if keepOverwritten(p, f, observed, shadow.UnsharedDiscarded); IsDeleted(&life) { // the delete follows, and needs no write
+		revertToPactValue(p, f, observed)
+	} else {
+		startRevert(p, f, observed)
+	}
+	return true
 }
 
 // discardLocal also removes a set element that the pact never had, because it may be the system's spelling of an element that was

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value/literal"
@@ -200,10 +199,7 @@ func captureMigrated(p *FieldPlanner, f crdt.Field) (handled bool) {
 		p.DropApproval(p.Shadow.ID, f)
 	}
 	if action == MigratedRevert {
-		// An operator has seen the value and given it up, so it is not listed as a conflict again.
-		if kind.discardLocal(p, f, observed); p.Shadow.Field(f).Unshared == shadow.UnsharedDiscarded {
-			editField(p, f).Unshared = ""
-		}
+		kind.discardLocal(p, f, observed)
 	}
 	return action == MigratedSend && sendMigrated(p, f, observed)
 }

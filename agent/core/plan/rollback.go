@@ -283,6 +283,15 @@ func HasNewValue(p *FieldPlanner, f crdt.Field) bool {
 	return !slices.ContainsFunc(sh.Past.List(), func(v shadow.PastValue) bool { return v.Value == now })
 }
 
+// KeepNewValues keeps, as overwritten values, the values of a row that have never synced. The row is about to be deleted.
+func KeepNewValues(p *FieldPlanner) {
+	for _, f := range p.Sys.Binding.Fields() {
+		if observed, _ := p.Observed(f); HasNewValue(p, f) {
+			keepOverwritten(p, f, observed, shadow.UnsharedDiscarded)
+		}
+	}
+}
+
 // IsHeldAsMissed reports whether a field of a row waits for the decision about a missed change. Its value is neither sent nor
 // overwritten meanwhile.
 func IsHeldAsMissed(p *FieldPlanner, f crdt.Field) bool {

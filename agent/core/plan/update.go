@@ -164,6 +164,9 @@ func inspectPending(p *FieldPlanner, f crdt.Field, r *Register) (facts Pending, 
 		Receives: isWritten(p, f), Observed: model.HasAll(p.Rec.Fields, b.Locals(f)), Version: compareVersion(r, p.Shadow.Field(f).Version),
 		Debounced: slices.Contains(p.pass.unsettled.Debounced, f), Revert: p.pass.unsettled.Reverts[f] != nil,
 	}
+	if facts.Version == VersionNone && facts.Revert && p.Sys.Capabilities.Table { // see revertUnversioned
+		facts.Version = VersionSame
+	}
 	if facts.Version != VersionNewer {
 		return facts, nil
 	}

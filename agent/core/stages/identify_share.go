@@ -106,6 +106,7 @@ func share(p *IdentifyInput) {
 	// The index of natural keys now gets the shared record in place of the unlinked local record.
 	p.Do(plan.UnindexUnlinked)
 	life := crdt.Lifecycle{Deleted: lifecycle.IsRejectedRow(p.Planner)}
+	held, _ := p.Hold(p.LocalID(), "")
 	p.Link(p.ID, p.Rec.Key, p.Self.Generation)
 	p.View = plan.ExpandSets(p.Fields)
 	plan.Share(p.Fields)
@@ -124,7 +125,10 @@ func share(p *IdentifyInput) {
 	if p.Rec.Created.IsZero() && !p.Pact.PrimaryKey { // a later sync must not take the record for one that was entered again
 		created.Class = crdt.EvidencePoll
 	}
-	p.Do(plan.EmitAfter{Op: &plan.Op{Key: p.Key(crdt.FieldLifecycle), Value: life.Value(), Ahead: p.ClockAhead, When: created, Old: !isNewRecord(p)}})
+	p.Do(plan.EmitAfter{Op: &plan.Op{Key: p.Key(crdt.FieldLifecycle), Value: life.Value(), Ahead: p.ClockAhead, When: created, Old: life.Deleted || !isNewRecord(p)}})
+	if life.Deleted {
+		p.Do(plan.NoteRejected{FoundMillis: held.SinceMillis})
+	}
 	reportShared(p.Planner)
 }
 

@@ -125,6 +125,8 @@ func migrateInBothOrders(a, b *site) {
 		s.wantCount("swapped WHERE price = 100 * id + 50", 30)
 		s.wantCount("reversed WHERE price = 100 * id + 50", 30)
 	}
+	a.awaitItems("overwritten.discarded 1")
+	a.entente("inbox", "resolve", "overwritten.discarded", "keep")
 }
 
 // migrateWhileStopped also lets the other database insert a row that would fit the migrated column.
