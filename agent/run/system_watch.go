@@ -131,7 +131,7 @@ func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
 				systems, bindings = append(systems, s), append(bindings, s.Binding)
 			}
 		}
-		warnings, err := check.TableWarnings(ctx, set.config, conn, bindings)
+		warnings, err := check.TableWarnings(ctx, set.boundConfig(), conn, bindings)
 		if err != nil {
 			set.config.Log.Debug("cannot inspect the tables", "connection", conn.Name, "error", err)
 		} else {
@@ -152,6 +152,18 @@ func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
 			backoff.Reset()
 		}
 	}
+}
+
+// boundConfig returns a copy of the configuration in which each running system has its compiled binding.
+func (set *Systems) boundConfig() *spec.Config {
+	c := *set.config
+	c.Systems = slices.Clone(c.Systems)
+	for i := range c.Systems {
+		if s := set.Running[c.Systems[i].Name]; s != nil {
+			c.Systems[i].Binding = s.Binding
+		}
+	}
+	return &c
 }
 
 // keptLogInterval is the time between two measurements of the log that a database keeps.

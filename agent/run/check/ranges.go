@@ -46,7 +46,10 @@ func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results [
 				results[i].remark(problem.Info, "its ids "+collision.Problem)
 				continue
 			}
-			if slices.ContainsFunc(results[i].results, func(r *adminv1.Problem) bool { return r.Message == describeCollision(collision) }) {
+			describes := func(r *adminv1.Problem) bool {
+				return r.Message == describeCollision(collision) || r.Message == describeOwnCollision(collision)
+			}
+			if slices.ContainsFunc(results[i].results, describes) {
 				continue // the check of its own table has found it
 			}
 			results[i].remark(problem.Warning, describeOwnCollision(collision))

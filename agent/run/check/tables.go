@@ -35,9 +35,7 @@ func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bi
 			warnings[b.System()] = append(warnings[b.System()], describeCollision(collision))
 		}
 	}
-	if err := addRestartedSequences(ctx, c, schema, bindings, warnings); err != nil { // the other database may be down
-		c.Log.Debug("cannot check the ranges of ids", "connection", conn.Name, "error", err)
-	}
+	_ = addRestartedSequences(ctx, c, schema, bindings, warnings) // the other database's own check reports that it is down
 	for _, drift := range findDrift(c, schema, bindings) {
 		if warning := drift.Warning(); warning != "" {
 			system := drift.Bound[0].Binding.System()

@@ -126,7 +126,7 @@ func migrateInBothOrders(a, b *site) {
 		s.wantCount("reversed WHERE price = 100 * id + 50", 30)
 	}
 	a.awaitItems("overwritten.discarded 1")
-	a.entente("inbox", "resolve", "overwritten.discarded", "keep")
+	a.entente("inbox", "resolve", "overwritten.discarded", "keep", "--all")
 }
 
 // migrateWhileStopped also lets the other database insert a row that would fit the migrated column.

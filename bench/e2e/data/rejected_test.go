@@ -26,7 +26,7 @@ func TestRejectedTruncateLosesNoNewOrder(t *testing.T) {
 		f.awaitCounts(map[string]int{"here = 'next' AND id > 30": 1})
 
 		f.a.awaitItems("overwritten.discarded 1")
-		f.a.entente("inbox", "resolve", "overwritten.discarded", "restore")
+		f.a.entente("inbox", "resolve", "overwritten.discarded", "restore", "--all")
 		f.awaitCounts(map[string]int{"id = 1 AND here = 'real'": 1})
 		for _, change := range f.a.previewUndo("--since", before).Fields {
 			if change.Kind == adminv1.UndoField_KIND_DELETED_RECORD {
