@@ -24,6 +24,12 @@ func (b *Binding) SendsOnly() bool {
 	return b.muted || len(b.onChange) == 0 && !slices.ContainsFunc(b.names, b.Receives) && !slices.ContainsFunc(b.collections, mapping.CollectionRule.Receives)
 }
 
+// IsOnlyRead reports whether the agent has promised not to change a system's records, or must expect to lack the permission. That
+// includes the source of a one-way copy of tables or files, and the issues of an upstream project.
+func IsOnlyRead(b *Binding, c *connectors.Capabilities) bool {
+	return b.readOnly || b.muted || b.Role() == model.RoleUpstream || b.SendsOnly() && (c.Table || c.File)
+}
+
 // Directions returns the pact's fields that are sent and received, including comments and other collections.
 func Directions(b *Binding) (sent, received []string) {
 	add := func(name crdt.Field, sends, receives bool) {

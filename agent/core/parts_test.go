@@ -38,7 +38,7 @@ func (w *world) newContactSystem(caps connectors.Capabilities) *memory.System {
 	var schema []connectors.FieldSchema
 	for kind, names := range map[connectors.FieldKind]string{
 		connectors.FieldText: "email backup title consent city", connectors.FieldBool: "opted_out", connectors.FieldNumber: "amount",
-		connectors.FieldMoney: "price", connectors.FieldAddress: "address", connectors.FieldItems: "guests",
+		connectors.FieldMoney: "price", connectors.FieldAddress: "address", connectors.FieldItems: "guests", connectors.FieldRef: "parent",
 	} {
 		for name := range strings.FieldsSeq(names) {
 			schema = append(schema, connectors.FieldSchema{Name: name, Kind: kind})

@@ -1,6 +1,8 @@
 package core_test
 
 import (
+	"cmp"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,7 +16,9 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // The hub records a conflict for each edit of a deleted record, so the undelete must reach it first.
@@ -150,7 +154,7 @@ func TestUndeleteLeavesANewRowWithTheKeyAlone(t *testing.T) {
 	w.settle()
 	globex.put("order id=1 name=new")
 	w.settle()
-	for id, want := range map[crdt.RecordID]string{old: effect.RefusedAlreadyLinked, {1}: effect.RefusedNoRecord} {
+	for id, want := range map[crdt.RecordID]string{old: effect.RefusedKeyTaken, {1}: effect.RefusedNoRecord} {
 		if r := acme.undelete("order", id); r.Refusal.Code != want {
 			t.Errorf("the result is %+v, want the refusal %s", r, want)
 		}
@@ -195,5 +199,89 @@ func TestUndeleteRestoresAReference(t *testing.T) {
 		s.wantTitles("printer", "toner")
 		keys := s.sys.Keys()
 		s.wantField(keys[1], "parent", string(keys[0]))
+	}
+}
+
+func TestUndeleteOfARowThatBothSitesHaveDeleted(t *testing.T) {
+	t.Parallel()
+	forSeeds(t, func(t *testing.T, seed uint64) {
+		w, acme, globex := newDatabases(t, seed, "order")
+		acme.put("order id=1 name=tea")
+		w.settle()
+		id := acme.idOf("order", "1")
+		for _, db := range []*database{acme, globex} {
+			db.remove("order", "1")
+			for db.list(); db.work(); {
+			}
+		}
+		w.settle()
+		by := []*database{acme, globex}[seed%2]
+		if r := by.undelete("order", id); r.Refusal.Code != "" || r.AlreadyDone {
+			t.Fatalf("the result is %+v", r)
+		}
+		w.settle()
+		wantSynced(acme, globex, "order id=1 name=tea")
+	})
+}
+
+// sendOnly is a binding that does not receive one field.
+type sendOnly struct {
+	model.Binding
+	field crdt.Field
+}
+
+func (b sendOnly) Receives(f crdt.Field) bool { return f != b.field && b.Binding.Receives(f) }
+
+func TestUndeleteBringsBackAColumnThatIsOnlySent(t *testing.T) {
+	t.Parallel()
+	w, acme, globex := newDatabases(t, 1, "order")
+	sys := acme.cfg.Systems["order"]
+	sys.Binding, sys.Capabilities.Table = sendOnly{sys.Binding, "name"}, true
+	acme.cfg.Systems["order"] = sys
+	acme.put("order id=1 name=tea")
+	w.settle()
+	id := acme.idOf("order", "1")
+	acme.remove("order", "1")
+	w.settle()
+	globex.wantRows()
+	acme.undelete("order", id)
+	w.settle()
+	wantSynced(acme, globex, "order id=1 name=tea")
+}
+
+func TestUndeleteSubscribesNeitherAContactNorItsTarget(t *testing.T) {
+	t.Parallel()
+	w := newContactWorld(t, 1, memory.All(), consentRule, consentRule)
+	acme, globex := w.sites[0], w.sites[1]
+	for _, s := range w.sites {
+		p := s.cfg.Pacts["ops"]
+		if _, ok := p.Field("parent"); !ok {
+			p.Fields = append(p.Fields, pact.Field{Name: "parent", Type: pact.TypeRef})
+			slices.SortFunc(p.Fields, func(a, b pact.Field) int { return cmp.Compare(a.Name, b.Name) })
+		}
+		s.loadBinding("email: email, parent: parent, " + consentRule)
+	}
+	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
+	acme.createAnn("consent", subscribed)
+	bob := acme.sys.Create("jane", textFields("email", "bob@example.com", "parent", string(ann), "consent", pact.Subscribed), time.Time{})
+	w.runUntilIdle()
+	id := acme.recordOf(bob)
+	w.must(acme.sys.Delete(bob))
+	w.must(acme.sys.Delete(ann))
+	w.runUntilIdle()
+	if keys := globex.sys.Keys(); len(keys) > 0 {
+		t.Fatalf("globex still has %q", keys)
+	}
+	acme.undelete("desk", id)
+	w.runUntilIdle()
+	for _, s := range w.sites {
+		if s.wantHoldCodes(); len(s.sys.Keys()) != 2 {
+			t.Errorf("%s has the contacts %q, want two", s.name, s.sys.Keys())
+		}
+		for _, key := range s.sys.Keys() {
+			if contact, _ := s.sys.Get(key); !contact.Fields["consent"].IsNull() {
+				t.Errorf("%s has %v", s.name, contact.Fields)
+			}
+		}
 	}
 }

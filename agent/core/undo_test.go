@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
@@ -201,5 +202,87 @@ func TestRedactedTextIsNotKeptForAnUndo(t *testing.T) {
 		if all := strings.Join(kept, " "); !strings.Contains(all, "smokes") || strings.Contains(all, "hunter2x9") {
 			t.Errorf("%s keeps %q", s.name, all)
 		}
+	}
+}
+
+func TestErasureRemovesTheOldValues(t *testing.T) {
+	t.Parallel()
+	w, acme, _, a, _ := newSharedTicket(t, nil)
+	for _, title := range []string{"secret", "other"} {
+		acme.edit(a, "title", title)
+		w.runUntilIdle()
+	}
+	count := func(s *site) (n int) {
+		s.view(func(tx store.Tx) error {
+			return journal.ScanOldValuesSince(tx, "ops", 0, func(journal.OldValue) error { n++; return nil })
+		})
+		return n
+	}
+	for _, s := range w.sites {
+		if count(s) == 0 || len(s.rowsWith("secret")) == 0 {
+			t.Fatalf("%s has not kept the old title", s.name)
+		}
+	}
+	acme.erase(a, false)
+	w.runWithPurges()
+	for _, s := range w.sites {
+		if n, rows := count(s), s.rowsWith("secret"); n+len(rows) > 0 {
+			t.Errorf("%s has %d old values, and the title in the rows %q", s.name, n, rows)
+		}
+	}
+}
+
+func TestUndoWritesNothingToASystemThatIsOnlyRead(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	acme.configure(func(sys *model.System) {
+		sys.Binding, sys.ReadOnly = testBinding{sendOnly: []crdt.Field{"title"}}, true
+	})
+	earlier := acme.register(a, "title").Op
+	acme.edit(a, "title", "wrong")
+	w.runUntilIdle()
+	acme.undoEdit(a, earlier)
+	acme.wantField(a, "title", "wrong")
+	globex.wantField(b, "title", "printer")
+	acme.edit(a, "title", "right")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "right")
+	if acme.wantHoldCodes(); len(acme.allConflicts()) > 0 {
+		t.Errorf("conflicts: %+v", acme.allConflicts())
+	}
+}
+
+// A sale that the agent has not read at the time of the undo still counts, and the correction is not sent as a change.
+func TestUndoCorrectsACounterInTheSystemThatOnlySendsIt(t *testing.T) {
+	t.Parallel()
+	for name, caps := range counterCapabilities {
+		t.Run(name, func(t *testing.T) {
+			w, acme, globex, a, b := newSharedTicket(t, caps)
+			acme.setBinding(testBinding{sendOnly: []crdt.Field{"stock"}})
+			undo := func(n, delta int64, meanwhile func()) {
+				acme.setStock(a, n)
+				w.runUntilIdle()
+				op := acme.register(a, crdt.ShareField("stock", acme.register(a, crdt.BaselineField("stock")).Op.Author)).Op
+				meanwhile()
+				result := acme.runCommand(event.UndoCommand{NowMillis: acme.clock(), Pact: "ops", Record: op.Key.Record, Field: op.Key.Field, Op: op.ID(), Delta: delta})
+				if w.runUntilIdle(); result.Refusal.Code != "" {
+					t.Fatalf("undo: %+v", result)
+				}
+			}
+			acme.setStock(a, 10)
+			w.runUntilIdle()
+			undo(110, 100, func() { acme.setStock(a, 107) })
+			acme.wantStock(a, 7)
+			globex.wantStock(b, 7)
+
+			// The system must not get the partner's sale, so its number is left alone from then on.
+			globex.setStock(b, 5)
+			w.runUntilIdle()
+			acme.wantStock(a, 7)
+			undo(8, 1, func() {})
+			acme.wantStock(a, 8)
+			globex.wantStock(b, 5)
+			acme.wantHoldCodes()
+		})
 	}
 }

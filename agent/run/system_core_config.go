@@ -180,6 +180,7 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 	}
 	onExisting, linkBy := binding.OnExisting(b)
 	_, mirrored := s.Source.(*systemio.Mirror)
+	_, writable := s.Object.(connectors.Sink)
 	var lineage shadow.Lineage
 	if s.AwaitStart && len(s.Pact.Key) == 0 { // pairs that are linked before the start need the lineage that it has afterward
 		lineage = set.sourceOf(s, addressesOf(set.config.Connections), set.configuredByType(true)).Lineage
@@ -198,7 +199,7 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 		SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(b), SchemaPending: schema == nil,
 		Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(), OnAutomation: b.OnAutomation(),
 		KeepOutOfScope: binding.KeepsOutOfScope(b), ShareNumber: b.SharesNumber(), Manual: b.Manual(), Excludes: excludes,
-		HasMatch:       b.Match() != "",
+		HasMatch: b.Match() != "", ReadOnly: !writable || binding.IsOnlyRead(b, &caps),
 		ChildrenFollow: binding.SharesChildren(b), HideRequester: binding.HidesRequester(b),
 		Commands: notes.TakesCommands(caps, b.Notes()), LinkFrom: b.Notes().LinkFrom, CommentMark: binding.CommentMark(b), Derived: binding.Derived(b),
 		Role: b.Role(), Addressees: addresseesOf(b, neighbors, c.Site, c.Pact(b.Pact()), set.Configured), KeepsDeletes: !b.SendsDeletes(),

@@ -61,7 +61,7 @@ func (s *UndoService) UndoEdits(ctx context.Context, req *adminv1.UndoEditsReque
 	return resp, nil
 }
 
-// preview returns the plan that the request's hash names, or else a new plan. It adds the fields and the reach to resp.
+// preview returns the plan that the request's hash names, or else a new plan. It describes the plan in resp.
 func (s *UndoService) preview(ctx context.Context, tx store.Tx, sel *selection, resp *adminv1.UndoEditsResponse) (*undoPlan, error) {
 	lastPage := lastPageOf(sel.req.Hash)
 	p, err := s.planUndo(ctx, tx, sel, lastPage)
@@ -72,6 +72,9 @@ func (s *UndoService) preview(ctx context.Context, tx store.Tx, sel *selection, 
 		return nil, err
 	}
 	if resp.Reach, err = s.reach(tx, sel.pact.Name); err != nil {
+		return nil, err
+	}
+	if resp.Unchanged, err = s.findUnchanged(tx, sel.pact, p.reverts); err != nil {
 		return nil, err
 	}
 	resp.Fields, err = s.describeReverts(tx, sel, p.reverts)
@@ -91,19 +94,34 @@ func (s *UndoService) apply(ctx context.Context, sel *selection, reverts []rever
 	if !sel.record.IsZero() {
 		u.Records = []crdt.RecordID{sel.record}
 	}
-	for err == nil && len(reverts) > 0 {
-		var batch []*revert
-		for size := 0; len(reverts) > 0 && len(batch) < undoBatchMax && size < undoBatchBytesMax; reverts = reverts[1:] {
-			if r := &reverts[0]; r.code == "" {
-				batch, size = append(batch, r), size+r.previous.Size()
-			}
+	for steps := inOrder(reverts); err == nil && len(steps) > 0; {
+		n := 0
+		for size := 0; n < min(len(steps), undoBatchMax) && size < undoBatchBytesMax; n++ {
+			size += steps[n].previous.Size()
 		}
-		err = s.applyBatch(&u, batch)
+		err, steps = s.applyBatch(&u, steps[:n]), steps[n:]
 	}
 	if u.Number != 0 {
 		s.Audit(ctx, "edits undone", u.Reason, "undo", uint32(u.Number), "pact", string(u.Pact), "fields", u.Changes)
 	}
 	return uint32(u.Number), err
+}
+
+// inOrder returns the reverts that have no code. Those that delete a record come first, because they may free a primary key.
+func inOrder(reverts []revert) []*revert {
+	var deletes, others []*revert
+	for i := range reverts {
+		switch r := &reverts[i]; {
+		case r.code != "":
+		case r.kind == adminv1.UndoField_KIND_NEW_RECORD:
+			deletes = append(deletes, r)
+		case r.successor != nil:
+			deletes, others = append(deletes, r.successor), append(others, r)
+		default:
+			others = append(others, r)
+		}
+	}
+	return append(deletes, others...)
 }
 
 // applyBatch performs reverts in one step, adds them to u, and stores u unless it has reverted nothing yet.
@@ -113,7 +131,8 @@ func (s *UndoService) applyBatch(u *journal.Undo, batch []*revert) error {
 		for _, r := range batch {
 			all.Events = append(all.Events, event.UndoCommand{
 				NowMillis: now, Pact: r.key.Pact, Type: r.key.Type, Record: r.key.Record, Field: r.key.Field,
-				Op: r.op, Earlier: r.earlier, Value: r.previous, Delta: r.delta, Note: strings.TrimSpace(u.By + " " + u.Reason),
+				Op: r.op, Earlier: r.earlier, Value: r.previous, Delta: r.delta, TakesKeyOf: r.takesKeyOf,
+				Note: strings.TrimSpace(u.By + " " + u.Reason),
 			})
 		}
 		return all
@@ -135,12 +154,15 @@ func (s *UndoService) applyBatch(u *journal.Undo, batch []*revert) error {
 		if r.code, r.done = results[i].Refusal.Code, results[i].Op; r.code != "" {
 			continue
 		}
-		if u.Changes++; u.FirstOp.IsZero() || r.done.Seq < u.FirstOp.Seq {
+		if r.takesKeyOf.IsZero() {
+			u.Changes++
+		}
+		if u.FirstOp.IsZero() || r.done.Seq < u.FirstOp.Seq {
 			u.FirstOp = r.done
 		}
 		u.LastSeq = max(u.LastSeq, r.done.Seq)
 	}
-	if u.Changes == 0 {
+	if u.FirstOp.IsZero() {
 		return nil
 	}
 	return s.Store.Update(func(tx store.Tx) (err error) {

@@ -1,6 +1,10 @@
 package service
 
 import (
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/operator"
 	rules "github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
@@ -45,9 +49,12 @@ func (s *UndoService) describeRevert(tx store.Tx, sel *selection, r *revert) (*a
 	if f.LocalRecords, err = s.LocalRecords(tx, crdt.Key{Pact: p.Name, Record: record}); err != nil {
 		return nil, err
 	}
-	if key.Field == crdt.FieldLifecycle {
+	if r.successor != nil {
+		return f, s.describeKeyChange(tx, p, r, f)
+	}
+	if r.kind != adminv1.UndoField_KIND_UNSPECIFIED {
 		if r.kind == adminv1.UndoField_KIND_DELETED_RECORD && sel.req.Complete {
-			f.Values, err = s.valuesOf(tx, p, key)
+			f.Values, err = s.valuesOf(tx, p, key.Sibling(crdt.FieldLifecycle))
 		}
 		return f, err
 	}
@@ -72,6 +79,65 @@ func (s *UndoService) describeRevert(tx store.Tx, sel *selection, r *revert) (*a
 	}
 	times.Apply(f.Current)
 	return f, s.NameRefs(tx, p.ViewFor(key.Type), string(key.Field), f.Current.Value, f.Previous)
+}
+
+// describeKeyChange completes f for the revert r of a changed primary key.
+func (s *UndoService) describeKeyChange(tx store.Tx, p *pact.Pact, r *revert, f *adminv1.UndoField) (err error) {
+	var names, now, before []string
+	for _, name := range p.ViewFor(r.key.Type).Key {
+		old, _, err := txn.Desired(tx, r.key.Sibling(name))
+		if err != nil {
+			return err
+		}
+		current, _, err := txn.Desired(tx, r.successor.key.Sibling(name))
+		if err != nil {
+			return err
+		}
+		names = append(names, string(name))
+		now, before = append(now, s.OpVersion(p, &current.Op).Value.GetText()), append(before, s.OpVersion(p, &old.Op).Value.GetText())
+	}
+	f.Field, f.Current.Value = strings.Join(names, ", "), &adminv1.FieldValue{Text: strings.Join(now, ", ")}
+	f.Previous = &adminv1.FieldValue{Text: strings.Join(before, ", ")}
+	f.LocalRecords, err = s.LocalRecords(tx, r.successor.key)
+	return err
+}
+
+// findUnchanged returns UndoEditsResponse.Unchanged.
+func (s *UndoService) findUnchanged(tx store.Tx, p *pact.Pact, reverts []revert) (connections []string, err error) {
+	for i := range reverts {
+		r := &reverts[i]
+		if r.code != "" || r.op.Author.Site != s.Site {
+			continue
+		}
+		for _, system := range s.SystemsFor(r.key) {
+			if slices.Contains(connections, system.Connection) {
+				continue
+			}
+			if kept, err := keepsChange(s.view(tx), p, system, r); err != nil {
+				return nil, err
+			} else if kept {
+				connections = append(connections, system.Connection)
+			}
+		}
+	}
+	return connections, nil
+}
+
+// keepsChange reports whether a system may have sent the change that r reverts, and does not get the revert.
+func keepsChange(t *txn.Txn, p *pact.Pact, system *System, r *revert) (bool, error) {
+	field, isField := p.FieldForKey(r.key)
+	switch sys := t.Config.Systems[system.Name]; {
+	case sys.Binding == nil:
+		return false, nil
+	case !isField:
+		return r.key.Field == crdt.FieldLifecycle && r.kind == adminv1.UndoField_KIND_DELETED_RECORD && !sys.KeepsDeletes && !sys.Creates(), nil
+	case !sys.Binding.Sends(field.Name) || sys.Binding.Receives(field.Name):
+		return false, nil
+	case field.Type == pact.TypeCounter:
+		source, err := operator.CounterSource(t, r.key.Sibling(field.Name))
+		return source != system.Name, err
+	}
+	return !rules.RestoresSent(&t.Env, system.Name, field), nil
 }
 
 // finerChoice returns the choice that a system had in a version of a field, if the system's rules would write another choice for

@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
-	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -35,6 +34,8 @@ const (
 	codeBaseline   = "undo.counter_baseline" // the version is a counter's baseline, or older than it
 	codeUnreadable = "undo.unreadable"       // the old value could not be decrypted, or was erased or redacted
 	codeNewRecord  = "undo.new_record"
+	codeKeyStays   = "undo.key_stays" // a system would keep the row with the new primary key
+	codeMessage    = "undo.message"
 )
 
 // maxClockLead is how much later an edit may be dated than its line in the journal, because two clocks are involved.
@@ -51,6 +52,9 @@ type revert struct {
 	delta    int64       // for a counter, the change that op made
 	code     string      // why the change is left alone, or ""
 	done     crdt.OpID   // the op that has reverted the change
+	// A changed primary key has two reverts. That of the deleted record is listed, and has that of the new record as its successor.
+	successor  *revert
+	takesKeyOf crdt.RecordID // set in a successor
 }
 
 // undoPlan has the reverts for a selection, sorted by record and field.
@@ -95,8 +99,12 @@ func (s *UndoService) planUndo(ctx context.Context, tx store.Tx, sel *selection,
 		return nil, err
 	}
 	p := &undoPlan{hash: fmt.Sprintf("%08x%x", reached, digest.Sum(nil)[:4])}
+	wholes, err := s.planLifecycles(ctx, tx, sel, byRecord)
+	if err != nil {
+		return nil, err
+	}
 	for _, id := range slices.SortedFunc(maps.Keys(byRecord), model.CompareIDs) {
-		reverts, err := s.planRecord(tx, sel, id, byRecord[id])
+		reverts, err := s.planRecord(tx, sel, id, byRecord[id], wholes[id])
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
 		}
@@ -105,37 +113,25 @@ func (s *UndoService) planUndo(ctx context.Context, tx store.Tx, sel *selection,
 	return p, nil
 }
 
-// planRecord returns the reverts for the selected edits of one record or entry.
-func (s *UndoService) planRecord(tx store.Tx, sel *selection, id crdt.RecordID, edits []*journal.Line) (reverts []revert, err error) {
+// planRecord returns the reverts for the selected edits of one record or entry. whole is the record's entry from planLifecycles.
+func (s *UndoService) planRecord(tx store.Tx, sel *selection, id crdt.RecordID, edits []*journal.Line, whole *revert) (reverts []revert, err error) {
 	key := crdt.Key{Pact: sel.pact.Name, Type: edits[0].Type, Record: id}
 	if IsEntry(sel.pact, key) {
 		last := edits[len(edits)-1]
 		return []revert{{key: key.Sibling(last.Field), op: last.Op, stamp: last.Stamp, code: codeEntry}}, nil
 	}
-	byField := map[crdt.Field][]*journal.Line{}
-	for _, l := range edits {
-		byField[l.Field] = append(byField[l.Field], l)
-	}
 	life, _, err := txn.Desired(tx, key.Sibling(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() { // the record was erased
 		return nil, err
 	}
-	whole, fieldsMatter, err := s.planLifecycle(tx, sel, &life, byField[crdt.FieldLifecycle])
-	if err != nil {
+	if reverts, err = s.planWhole(tx, sel, &life, edits, whole); err != nil {
 		return nil, err
 	}
-	if whole != nil && whole.kind == adminv1.UndoField_KIND_NEW_RECORD && whole.code == "" {
-		if whole.code, err = checkUnedited(tx, &life, edits); err != nil {
-			return nil, err
-		}
+	byField := map[crdt.Field][]*journal.Line{}
+	for _, l := range editsToRevert(&life, edits, whole) {
+		byField[l.Field] = append(byField[l.Field], l)
 	}
-	if whole != nil && sel.req.Field == "" {
-		reverts = append(reverts, *whole)
-	}
-	if delete(byField, crdt.FieldLifecycle); !fieldsMatter {
-		return reverts, nil
-	}
-	staysDeleted := rules.IsDeleted(&life) && (len(reverts) == 0 || whole.code != "")
+	staysDeleted := rules.IsDeleted(&life) && (whole == nil || whole.code != "" || sel.req.Field != "")
 	for _, f := range lists.SortedKeys(byField) {
 		planned, err := s.planField(tx, sel, key.Sibling(f), byField[f])
 		if err != nil {
@@ -151,21 +147,6 @@ func (s *UndoService) planRecord(tx store.Tx, sel *selection, id crdt.RecordID, 
 	return reverts, nil
 }
 
-// checkUnedited returns the code for a new record that has an edit besides the selected edits, or else "". Such a record is not deleted.
-func checkUnedited(tx store.Tx, life *crdt.Register, selected []*journal.Line) (code string, err error) {
-	registers, err := localfeed.OfRecord(tx, life.Op.Key)
-	for i := range registers {
-		r := &registers[i]
-		// The first values of a record precede its lifecycle in the feed.
-		isLater := r.Origin.Epoch != life.Origin.Epoch || r.Origin.Offset > life.Origin.Offset
-		isSelected := slices.ContainsFunc(selected, func(l *journal.Line) bool { return l.Op == r.Op.ID() })
-		if isLater && !isSelected && !r.Op.Key.Field.Reserved() && !rules.IsRestoration(&r.Op) {
-			code = effect.RefusedFieldChanged
-		}
-	}
-	return code, err
-}
-
 // firstOfRun returns the earliest of the edits that have led without a gap to the version current, or nil if no edit made current.
 // It passes over a lifecycle that has changed nothing.
 func firstOfRun(edits []*journal.Line, current crdt.OpID) (first *journal.Line) {
@@ -178,37 +159,6 @@ func firstOfRun(edits []*journal.Line, current crdt.OpID) (first *journal.Line) 
 		}
 	}
 	return first
-}
-
-// planLifecycle returns the revert for a record that the edits have deleted or added, or nil. fieldsMatter is false if the edits of
-// the record's fields need no revert, because the record did not exist before.
-func (s *UndoService) planLifecycle(tx store.Tx, sel *selection, life *crdt.Register, edits []*journal.Line) (r *revert, fieldsMatter bool, err error) {
-	first, deleted := firstOfRun(edits, life.Op.ID()), rules.IsDeleted(life)
-	if first == nil {
-		return nil, true, nil
-	}
-	if existed := first.Code == journal.WasDeleted; existed != deleted { // the record is as it was
-		return nil, existed, nil
-	}
-	r = &revert{key: life.Op.Key, kind: adminv1.UndoField_KIND_DELETED_RECORD, op: life.Op.ID(), stamp: life.Op.Stamp}
-	r.code = operator.CheckRecordUndo(s.Engine.Core(), sel.pact.ViewFor(r.key.Type), deleted).Code
-	if deleted {
-		return r, true, nil
-	}
-	// A record that is older than the sync is not new, although it was shared in the period.
-	isCreate := first.Code == journal.WasCreated
-	mark, _, err := txn.Desired(tx, r.key.Sibling(crdt.BackfillField(first.Op.Author.Site, first.Op.Author.Agent)))
-	if err != nil || isCreate && !mark.IsZero() {
-		return nil, true, err
-	}
-	switch r.kind = adminv1.UndoField_KIND_NEW_RECORD; {
-	case isCreate && first.Op.Author.Site != s.Site: // only its own site knows whether the record is really new
-		r.code = effect.RefusedNotDeleted
-	case r.code == "" && !sel.req.DeleteNew && sel.undo == nil:
-		r.code = codeNewRecord
-	}
-	// The old values of a row that was inserted again belong to the deleted row.
-	return r, isCreate && r.code != "", nil
 }
 
 // planField returns the reverts for the selected edits of one register.

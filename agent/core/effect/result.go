@@ -77,6 +77,8 @@ const (
 	RefusedUndoAmbiguous = "undo.ambiguous"
 	RefusedNotRecreated  = "undo.not_recreatable"
 	RefusedNotDeleted    = "undo.not_deletable"
+	RefusedKeyTaken      = "undo.key_taken"
+	RefusedOneSided      = "undo.deleted_on_one_side"
 )
 
 // Codes of refusals of an event.MergeCommand.

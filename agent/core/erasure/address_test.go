@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -108,5 +109,31 @@ func TestEraseAddressKeepsWhatSyncingNeeds(t *testing.T) {
 	}
 	if due, err := store.Read(db, IsPurgeDue); err != nil || !due {
 		t.Errorf("no purge is due; error %v", err)
+	}
+}
+
+func TestEraseAddressLeavesItInNoOldValue(t *testing.T) {
+	db := store.NewMemory()
+	err := db.Update(func(tx store.Tx) error {
+		var lines []journal.Line
+		for _, who := range []string{ann, bob} {
+			text := value.Text("ask " + who)
+			lines = append(lines, journal.Line{Kind: journal.Replaced, Field: "title", Old: string(text.Canonical())},
+				journal.Line{Kind: journal.ReplacedLocal, System: "desk", Field: "title", Old: string(shadow.ValuesOf(model.Tuple{{Name: "title", Value: text}}))})
+		}
+		return journal.Add(tx, "ops", crdt.RecordID{1}, 1, lines)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := EraseAddress(db, "ops", annsAddress, false); err != nil || got.History != 2 {
+		t.Errorf("erased %+v; error %v", got, err)
+	}
+	var kept []string
+	err = db.View(func(tx store.Tx) error {
+		return journal.ScanOldValuesSince(tx, "ops", 0, func(v journal.OldValue) error { kept = append(kept, v.Old); return nil })
+	})
+	if all := strings.Join(kept, " "); err != nil || strings.Contains(all, ann) || strings.Count(all, bob) != 2 || countInRows(t, db, ann) > 0 {
+		t.Errorf("the old values are %q; error %v", kept, err)
 	}
 }

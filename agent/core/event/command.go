@@ -265,7 +265,10 @@ type UndoCommand struct {
 	// Delta is used in place of Value if Field is a share of a counter. It is the amount that Op has added. If the
 	// [operator.CounterLedger] allows the undo, Delta is subtracted from this agent's share, regardless of later deltas.
 	Delta int64
-	Note  string // for the journal
+	// TakesKeyOf is set for the lifecycle of a new row that is to get its former primary key back. It is the deleted record with that
+	// key, which the next command must bring back.
+	TakesKeyOf crdt.RecordID
+	Note       string // for the journal
 }
 
 // Now implements Event.

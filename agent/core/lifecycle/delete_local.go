@@ -210,7 +210,7 @@ func CaptureUndelete(p *plan.Planner, in *plan.Intent) {
 func MarkPresent(p *plan.Planner) (stale bool) {
 	detached, updated := p.Shadow.State().IsDetached(), model.Millis(p.Rec.Updated)
 	stale = detached && updated != 0 && updated < p.Shadow.Updated
-	if !stale {
+	if !stale && !awaitsOldKey(p) {
 		// A ticket that can be read again no longer counts as merged into another ticket.
 		p.Do(plan.ForgetMerge)
 		p.SetRegister(p.Key(crdt.AbsenceField(p.Config.Site, p.System)), presenceOf(p))

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -26,6 +27,23 @@ func Recreate(p *plan.Planner) {
 	}
 }
 
+// RecreateUnsent has a record created again whose local delete was not sent.
+func RecreateUnsent(p *plan.Planner) {
+	p.CloseHoldWithCode(p.ID, model.CodeDeletedHere)
+	p.Do(plan.RewriteReferrers)
+	recreateRow(p)
+}
+
+// awaitsOldKey reports whether an undo may be changing the primary key of a row back. The row is then still present, although its
+// absence register reports the change.
+func awaitsOldKey(p *plan.Planner) bool {
+	if !p.Pact.PrimaryKey || p.Shadow.State().IsDetached() {
+		return false
+	}
+	life := p.Life(p.ID)
+	return plan.IsRestoration(&life.Op) && plan.IsDeleted(&life)
+}
+
 // recreateIfUndeleted handles a record that is gone, and reports whether an undelete has overtaken the agent's own delete of it. The
 // record is then created again. Sending its absence as a delete would undo the undelete.
 func recreateIfUndeleted(p *plan.Planner) bool {
@@ -40,14 +58,19 @@ func recreateIfUndeleted(p *plan.Planner) bool {
 	return true
 }
 
-// restoreUnsyncedColumns adds to writes the columns of a deleted row that no field maps. A column that the database no longer has
-// makes it refuse the create, which then waits in the inbox.
+// restoreUnsyncedColumns adds to writes the columns of a deleted row that the create does not get from the pact. It leaves out a
+// consent, and a column that the table no longer has.
 func restoreUnsyncedColumns(p *CreateInput, writes map[string]value.Value) {
+	b := p.BindingOf(p.System)
 	for name, v := range p.Shared.DeletedRow.All() {
-		isMapped := func(f crdt.Field) bool {
-			return p.BindingOf(p.System).Receives(f) && slices.Contains(p.BindingOf(p.System).Locals(f), name)
+		isShared := func(f crdt.Field) bool {
+			return (b.Receives(f) || p.PactField(f).Type == pact.TypeConsent) && slices.Contains(b.Locals(f), name)
 		}
-		if !slices.ContainsFunc(p.BindingOf(p.System).Fields(), isMapped) {
+		exists := true
+		if p.Sys.Columns != nil {
+			_, exists = p.Sys.Columns.Types[name]
+		}
+		if exists && !slices.ContainsFunc(b.Fields(), isShared) {
 			writes[name] = v
 		}
 	}

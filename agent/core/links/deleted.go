@@ -9,17 +9,17 @@ import (
 
 // This file has what an undelete must know about the primary keys of deleted rows.
 
-// IsKeyOwned reports whether a live shared record has the primary key of the deleted record id.
-func IsKeyOwned(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (bool, error) {
+// KeyOwner returns the live shared record that has the primary key of the deleted record id, or zero.
+func KeyOwner(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (owner crdt.RecordID, err error) {
 	if !p.PrimaryKey {
-		return false, nil
+		return owner, nil
 	}
 	natural, ok, err := sharedNaturalKey(t, p, id)
 	if err != nil || !ok {
-		return false, err
+		return owner, err
 	}
-	owner, _, err := Owner(t, p, natural)
-	return !owner.IsZero(), err
+	owner, _, err = Owner(t, p, natural)
+	return owner, err
 }
 
 // KeyTargets returns the shared records that the foreign keys of the shared record id name. If no live record has such a key, that

@@ -201,19 +201,25 @@ func AwaitedSuccessor(t *txn.Txn, system string, id crdt.RecordID) (successor cr
 	if follows, err := followsKeyChanges(t, system); err != nil || !follows {
 		return successor, false, err
 	}
-	p := t.PactOf(system)
+	successor, changed, err := Successor(t, t.PactOf(system), id)
+	if err != nil || successor.IsZero() {
+		return successor, changed, err
+	}
+	sh, err := t.LoadShadow(system, successor)
+	return successor, sh == nil, err
+}
+
+// Successor returns the live record that the row of the deleted record id has become through changes of its key. changed is false if
+// the row was really deleted. If it is true and successor is zero, that record has not arrived yet.
+func Successor(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (successor crdt.RecordID, changed bool, err error) {
 	for range maxKeyChanges {
 		to, report, err := keyChangeOf(t, p, id)
 		if err != nil || to.IsZero() {
 			return successor, false, err
 		}
 		owner, former, err := Owner(t, p, to)
-		if err != nil {
-			return successor, false, err
-		}
-		if !owner.IsZero() {
-			sh, err := t.LoadShadow(system, owner)
-			return owner, sh == nil, err
+		if err != nil || !owner.IsZero() {
+			return owner, err == nil, err
 		}
 		// No record has the key now. One that had it after the change was deleted again, or has got yet another key.
 		if id, err = lastEndedAfter(t, p, former, &report); err != nil || id.IsZero() {
@@ -221,6 +227,20 @@ func AwaitedSuccessor(t *txn.Txn, system string, id crdt.RecordID) (successor cr
 		}
 	}
 	return successor, false, nil
+}
+
+// ChangeKeyBack reports that the row of the record id gets the primary key of the deleted record former, for an undo. The caller must
+// then delete id, and bring former back.
+func ChangeKeyBack(t *txn.Txn, p *pact.Pact, id, former crdt.RecordID) error {
+	natural, ok, err := sharedNaturalKey(t, p, former)
+	if err != nil || !ok {
+		return err
+	}
+	system := t.SystemsFor(p.Name, p.Record)[0]
+	if err := emitAbsence(t, system, id, model.KeyChange{To: natural}.Value()); err != nil {
+		return err
+	}
+	return indexKeyChange(t, plan.RegisterKey(p, id, crdt.AbsenceField(t.Config.Site, system)))
 }
 
 // lastEndedAfter returns the record whose lifecycle has reached the hub last, provided that this was after r. Otherwise it returns zero.

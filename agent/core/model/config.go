@@ -113,6 +113,8 @@ type System struct {
 	HasReplica bool
 	// LinkOnly is true if the agent links existing records in the system, but never creates a record there.
 	LinkOnly bool
+	// ReadOnly is true if not even an undo may write a field that the system only sends.
+	ReadOnly bool
 	// Intake selects the shared records that are created in this system. If it is nil, all shared records are created, and the
 	// system has no Peers.
 	Intake Intake

@@ -58,10 +58,10 @@ func undelete(t *txn.Txn, p *pact.Pact, id crdt.RecordID, referrers []crdt.Recor
 	case !plan.IsDeleted(&life):
 		return effect.CommandResult{AlreadyDone: true, Op: life.Op.ID()}, nil
 	}
-	if taken, err := links.IsKeyOwned(t, p, id); err != nil {
+	if owner, err := links.KeyOwner(t, p, id); err != nil {
 		return none, err
-	} else if taken {
-		return effect.Refuse(effect.RefusedAlreadyLinked, "another row has the primary key of the deleted row now"), nil
+	} else if !owner.IsZero() {
+		return effect.Refuse(effect.RefusedKeyTaken, "another row has the primary key of the deleted row now"), nil
 	}
 	subscriptions, err := findSubscriptions(t, p, id)
 	if err != nil {

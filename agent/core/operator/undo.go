@@ -1,9 +1,12 @@
 package operator
 
 import (
+	"slices"
+
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -15,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // This file undoes one edit by emitting a new op. A counter is the sum of its shares, one register for each incarnation of each
@@ -32,6 +36,9 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	key := plan.RegisterKey(p, e.Record, e.Field)
 	if e.Field == crdt.FieldLifecycle {
 		return undoLifecycle(t, p, e)
+	}
+	if links.IsAbsence(e.Field) {
+		return undoUnsentDelete(t, p, e)
 	}
 	if Subscribes(p, key, e.Value) {
 		return effect.Refuse(effect.RefusedUnsubscribed, "an undo subscribes nobody; only a new opt-in in one of the systems does"), nil
@@ -83,7 +90,39 @@ func HandleUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 		return effect.Refuse("stamp.exhausted", "the current version has the highest possible stamp and cannot be replaced"), nil
 	}
 	t.AddJournalLine(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
+	if share {
+		if err := reverseInSource(t, key.Sibling(counter)); err != nil {
+			return effect.CommandResult{}, err
+		}
+	}
 	return effect.CommandResult{Op: version.ID}, waits.EnqueueInOtherSystems(t, "", p, e.Record)
+}
+
+// CounterSource returns the system that only sends a counter, if an undo can correct its number, or else "". All changes must have come
+// from that system. Its number then differs from the counter's sum by exactly the changes that were undone.
+func CounterSource(t *txn.Txn, counter crdt.Key) (string, error) {
+	senders := lists.Filter(t.SystemsForKey(counter), func(system string) bool { return t.BindingOf(system).Sends(counter.Field) })
+	field, ok := t.Config.View(counter.Pact, counter.Type).Field(counter.Field)
+	if !ok || len(senders) != 1 || t.BindingOf(senders[0]).Receives(counter.Field) || !plan.RestoresSent(&t.Env, senders[0], field) {
+		return "", nil
+	}
+	registers, err := localfeed.OfRecord(t.Tx, counter)
+	isForeign := func(r crdt.Register) bool {
+		return !r.Op.Key.Field.IsConflict() && model.VisibleField(r.Op.Key.Field) == counter.Field && !t.IsOwnAuthor(r.Op.Author)
+	}
+	if err != nil || slices.ContainsFunc(registers, isForeign) {
+		return "", err
+	}
+	return senders[0], nil
+}
+
+// reverseInSource has the [CounterSource] of a counter get its sum.
+func reverseInSource(t *txn.Txn, counter crdt.Key) error {
+	system, err := CounterSource(t, counter)
+	if err != nil || system == "" {
+		return err
+	}
+	return waits.Decide(t, system, counter.Record, plan.CounterReversal(counter.Field))
 }
 
 // Subscribes reports whether v, as the value of a register, subscribes a person.

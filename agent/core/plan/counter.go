@@ -247,8 +247,9 @@ func (counter) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 	// The sum is written only if the write cannot silently erase a concurrent change: the write is conditional, it adds a delta,
 	// or the history shows what it has replaced.
 	keepsEdits := caps.Conditional || slices.Contains(caps.Deltas, locals[0]) || p.HasHistory(locals)
+	reverses := awaitsReversal(p, f)
 	pending := Pending{
-		Receives: b.Receives(f) && keepsEdits, Observed: complete, Held: held && blocksVersion(p, &h, newest),
+		Receives: (b.Receives(f) || reverses) && keepsEdits, Observed: complete, Held: held && blocksVersion(p, &h, newest),
 		Debounced: slices.Contains(p.pass.unsettled.Debounced, f),
 	}
 	if !c.Newest.IsZero() {
@@ -259,8 +260,12 @@ func (counter) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 		return w, false
 	}
 	var writes model.Tuple
-	if problem == nil {
-		writes, problem = p.Sys.Binding.Put(f, value.Int(c.Sum), p.Rec.Fields)
+	switch {
+	case problem != nil:
+	case b.Receives(f):
+		writes, problem = b.Put(f, value.Int(c.Sum), p.Rec.Fields)
+	case numberOf(p, f, observed) != c.Sum: // the system's own number has no safety stock
+		writes.Set(locals[0], pact.CounterScale(p.PactField(f)).Number(c.Sum, observed.Get(locals[0])))
 	}
 	changed := model.ChangedValues(writes, p.Rec.Fields)
 	switch (Write{Unmappable: problem != nil, Changes: len(changed) > 0}).Decide() {
@@ -268,7 +273,9 @@ func (counter) update(p *FieldPlanner, f crdt.Field) (w FieldWrite, ok bool) {
 		holdIncoming(p, f, newest, problem)
 		return w, false
 	case WriteAdopt:
-		closeIncomingHold(p, f)
+		if closeIncomingHold(p, f); reverses {
+			p.DropApproval(p.ID, CounterReversal(f).Field)
+		}
 		return w, false
 	}
 	return admitWrite(p, f, observed, changed, c.Newest)

@@ -65,15 +65,15 @@ func updateAll(p *FieldPlanner, outdated []crdt.Field) (write FieldWrites) {
 func listOutdated(p *FieldPlanner) (outdated []crdt.Field) {
 	size := 0
 	for _, f := range p.Sys.Binding.Fields() {
-		if !isOutdated(p, f) || !p.Sys.Binding.Receives(f) {
+		if !isOutdated(p, f) {
 			continue
 		}
 		want, sh := desiredRegister(p, f), p.Shadow.Fields.Get(f)
-		if want.IsZero() {
-			continue
-		}
-		if IsRestoration(&want.Op) && KeepsLocals(p.Env, p.Context, f) { // only a read loads the old values
+		if needsOldLocals(p, f, &want.Op) || awaitsReversal(p, f) { // only a read loads the old values
 			return nil
+		}
+		if want.IsZero() || !p.Sys.Binding.Receives(f) {
+			continue
 		}
 		size += len(sh.Observed) + want.Op.EnvelopeBytes()
 		// A read is needed if the shadow has no values, or if a local edit is waiting until it stops changing (a debounce). An

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -19,6 +20,10 @@ import (
 
 // keepReplacedByOwn keeps the value that op replaces. op was made from edit, and has just been appended to the outbox.
 func keepReplacedByOwn(t *txn.Txn, op *crdt.Op, edit *plan.Op) error {
+	if _, _, isAbsence := op.Key.Field.AbsenceOf(); isAbsence {
+		keepUnsentDelete(t, op, edit)
+		return nil
+	}
 	if edit.Old || !isUndoable(t, op.Key) {
 		return nil
 	}
@@ -35,6 +40,20 @@ func keepReplacedByOwn(t *txn.Txn, op *crdt.Op, edit *plan.Op) error {
 	}
 	keepReplaced(t, op, new(before.Desired(op.Key.Field)), edit.When.By)
 	return nil
+}
+
+// keepUnsentDelete keeps an op of an absence register, if it reports a record that may have been deleted, or the undo of that.
+func keepUnsentDelete(t *txn.Txn, op *crdt.Op, edit *plan.Op) {
+	l := journal.Line{Kind: journal.Replaced, Type: op.Key.Type, Field: op.Key.Field, Op: op.ID(), Stamp: op.Stamp, Binding: op.Binding}
+	switch a, absent := model.ParseAbsence(edit.Value, nil); {
+	case edit.Restores:
+		l.Code = journal.WasUndeleted
+	case absent && a == model.Absence{}:
+		l.Code = journal.WasDeleted
+	default:
+		return
+	}
+	t.AddJournalLine(op.Key.Pact, op.Key.Record, l)
 }
 
 // KeepReplacedByReceived keeps the version old, which another agent's op has replaced in the local feed.
@@ -131,8 +150,8 @@ func KeepReplacedLocals(t *txn.Txn, rc *plan.Context, old, next *shadow.Record) 
 
 // isRedacted reports whether the change of a rich text from old to next has masked words or removed a credential.
 func isRedacted(rc *plan.Context, f crdt.Field, old, next shadow.Values) bool {
-	field, _ := rc.Pact.Field(f)
-	return field.Type == pact.TypeRichText && slices.ContainsFunc(old.Tuple(), func(l shadow.Local) bool {
+	field, isScalar := rc.Pact.Field(f)
+	return isScalar && field.Type == pact.TypeRichText && slices.ContainsFunc(old.Tuple(), func(l shadow.Local) bool {
 		return plan.CompareTexts(l.Value.AsText(), next.Get(l.Name).AsText()).Loss == plan.TextConcealed
 	})
 }

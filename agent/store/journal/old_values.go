@@ -18,7 +18,8 @@ const (
 	ReplacedLocal Kind = "replaced_local"
 )
 
-// Codes of a [Replaced] line for a lifecycle. The code is empty if nothing has changed, as when two sites delete a record.
+// Codes of a [Replaced] line for a lifecycle, or for the absence register of a system that does not send its deletes. The code is
+// empty if nothing has changed, as when two sites delete a record.
 const (
 	WasCreated   = "created"
 	WasDeleted   = "deleted"

@@ -11,10 +11,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
 	_ "modernc.org/sqlite" // the application's driver
 
 	"github.com/entente-sync/entente/bench/rig"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const recoveryFile = "test-only-recovery.txt"
@@ -34,7 +37,23 @@ func databasesIn(dir string) []string {
 
 func testUpContinues(t *testing.T, r release) {
 	dir := filepath.Join(r.unpack(t, "up"), "up")
-	checkDatabasesSync(t, startUp(t, r, dir, databasesIn(dir)), dir)
+	upgraded := time.Now()
+	up := startUp(t, r, dir, databasesIn(dir))
+	checkDatabasesSync(t, up, dir)
+
+	// The release has kept no old values, so an undo reaches back to the upgrade.
+	undo := &adminv1.UndoEditsRequest{Since: timestamppb.New(time.Unix(0, 0)), Field: "name"}
+	preview, err := up.API().UndoEdits(t.Context(), undo)
+	must(t, err)
+	if reach := preview.Reach.AsTime(); preview.Reverted != 1 || reach.UnixMilli() < upgraded.UnixMilli() || reach.After(preview.Fields[0].Current.At.AsTime().Add(time.Minute)) {
+		t.Fatalf("the preview after an upgrade at %v is %v", upgraded, preview)
+	}
+	undo.Hash = preview.Hash
+	_, err = up.API().UndoEdits(t.Context(), undo)
+	must(t, err)
+	for _, name := range []string{"shop", "copy"} {
+		awaitOrders(t, dir, name, "1:Zoë:offline 2:Ana:gift 9:Zoë:new")
+	}
 }
 
 func testUpRestores(t *testing.T, r release) {

@@ -27,6 +27,14 @@ func UndoSummary(resp *adminv1.UndoEditsResponse) string {
 	return fmt.Sprintf("%s and %s %d", summary, skip, resp.Skipped)
 }
 
+// UndoUnchanged names the systems that an undo does not put back, or returns "".
+func UndoUnchanged(resp *adminv1.UndoEditsResponse) string {
+	if len(resp.Unchanged) == 0 {
+		return ""
+	}
+	return "the undo cannot write to " + strings.Join(resp.Unchanged, " and ") + " what is only sent from there; the other systems go back, so correct those records there yourself"
+}
+
 // UndoAction says what an undo does, such as "Put 1,000 rows back as they were at 14:05 UTC". since is zero unless the undo takes back
 // everything from that time on.
 func UndoAction(resp *adminv1.UndoEditsResponse, since, now time.Time) string {
@@ -50,6 +58,8 @@ func UndoValues(f *adminv1.UndoField) (now, after string) {
 		now, after = "(deleted)", "(brought back)"
 	case adminv1.UndoField_KIND_NEW_RECORD:
 		now, after = "(new)", "(deleted)"
+	case adminv1.UndoField_KIND_MESSAGE:
+		now = "(posted)"
 	default:
 		now, after = admin.ValueText(f.Current.GetValue()), cmp.Or(f.PreviousLocal, admin.ValueText(f.Previous))
 	}

@@ -70,6 +70,9 @@ func writeUndo(c *Session, w *render.Text, req *adminv1.UndoEditsRequest, resp *
 	if req.Since != nil && req.Since.AsTime().Before(resp.Reach.AsTime()) {
 		fmt.Fprintln(w, "note: an undo of this sync reaches back to", dateTime(resp.Reach))
 	}
+	if note := display.UndoUnchanged(resp); note != "" {
+		fmt.Fprintln(w, "note:", note)
+	}
 	if resp.KeptRecords > 0 {
 		fmt.Fprintf(w, "note: --delete-new would also delete %s\n", admin.Count(int(resp.KeptRecords), "new record"))
 	}

@@ -86,6 +86,9 @@ func (p *pages) undo(r *web.Request) (web.Response, error) {
 		if field := lists.Find(resp.Fields, func(f *adminv1.UndoField) bool { return f.Code != "" }); field != nil {
 			tone, message = web.ToneWarn, message+" "+meaning(field.Code)
 		}
+		if note := display.UndoUnchanged(resp); note != "" {
+			tone, message = web.ToneWarn, message+" "+web.Sentence(note)
+		}
 		return web.RedirectWith(back, tone, message), nil
 	}
 	return p.views.Page("undo_preview.html", "Preview of the undo", newUndoPreview(req, resp, back)).WithForm(r.Form), nil
@@ -111,6 +114,19 @@ func newUndoPreview(req *adminv1.UndoEditsRequest, resp *adminv1.UndoEditsRespon
 		Action: display.UndoAction(resp, since, time.Now()), Back: back, Stale: resp.State == adminv1.ChangeState_CHANGE_STATE_STALE,
 		Bulk: req.Since != nil, BeyondReach: req.Since != nil && req.Since.AsTime().Before(resp.Reach.AsTime()),
 	}
+}
+
+// UnchangedNote names the systems that the undo does not put back, or is "".
+func (p *undoPreview) UnchangedNote() string {
+	if len(p.Unchanged) == 0 {
+		return ""
+	}
+	return web.Sentence(display.UndoUnchanged(p.UndoEditsResponse))
+}
+
+// IsMessage reports whether f stands for what a chat has got about a record.
+func (*undoPreview) IsMessage(f *adminv1.UndoField) bool {
+	return f.Kind == adminv1.UndoField_KIND_MESSAGE
 }
 
 // IsDeleted reports whether f stands for a deleted record.

@@ -488,9 +488,10 @@ func (FieldInSystem_State) EnumDescriptor() ([]byte, []int) {
 type UndoField_Kind int32
 
 const (
-	UndoField_KIND_UNSPECIFIED    UndoField_Kind = 0 // a field or a counter
+	UndoField_KIND_UNSPECIFIED    UndoField_Kind = 0 // a field, a counter or a primary key
 	UndoField_KIND_DELETED_RECORD UndoField_Kind = 1
 	UndoField_KIND_NEW_RECORD     UndoField_Kind = 2
+	UndoField_KIND_MESSAGE        UndoField_Kind = 3 // what a chat has got about the record
 )
 
 // Enum value maps for UndoField_Kind.
@@ -499,11 +500,13 @@ var (
 		0: "KIND_UNSPECIFIED",
 		1: "KIND_DELETED_RECORD",
 		2: "KIND_NEW_RECORD",
+		3: "KIND_MESSAGE",
 	}
 	UndoField_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":    0,
 		"KIND_DELETED_RECORD": 1,
 		"KIND_NEW_RECORD":     2,
+		"KIND_MESSAGE":        3,
 	}
 )
 
@@ -2693,7 +2696,9 @@ type UndoEditsResponse struct {
 	DeletedRecords  uint32 `protobuf:"varint,12,opt,name=deleted_records,json=deletedRecords,proto3" json:"deleted_records,omitempty"`
 	KeptRecords     uint32 `protobuf:"varint,13,opt,name=kept_records,json=keptRecords,proto3" json:"kept_records,omitempty"`
 	// How far back an undo of this pact reaches. Earlier changes are not listed.
-	Reach         *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=reach,proto3" json:"reach,omitempty"`
+	Reach *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=reach,proto3" json:"reach,omitempty"`
+	// The connections that keep some of the reverted changes, because they only send them and the undo cannot write there.
+	Unchanged     []string `protobuf:"bytes,15,rep,name=unchanged,proto3" json:"unchanged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2822,6 +2827,13 @@ func (x *UndoEditsResponse) GetKeptRecords() uint32 {
 func (x *UndoEditsResponse) GetReach() *timestamppb.Timestamp {
 	if x != nil {
 		return x.Reach
+	}
+	return nil
+}
+
+func (x *UndoEditsResponse) GetUnchanged() []string {
+	if x != nil {
+		return x.Unchanged
 	}
 	return nil
 }
@@ -3412,7 +3424,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"any_author\x18\r \x01(\bR\tanyAuthor\x12\x1d\n" +
 	"\n" +
 	"delete_new\x18\x0e \x01(\bR\tdeleteNew\x12\x1a\n" +
-	"\bcomplete\x18\x0f \x01(\bR\bcomplete\"\xde\x03\n" +
+	"\bcomplete\x18\x0f \x01(\bR\bcomplete\"\xfc\x03\n" +
 	"\x11UndoEditsResponse\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x123\n" +
@@ -3428,7 +3440,8 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x10restored_records\x18\v \x01(\rR\x0frestoredRecords\x12'\n" +
 	"\x0fdeleted_records\x18\f \x01(\rR\x0edeletedRecords\x12!\n" +
 	"\fkept_records\x18\r \x01(\rR\vkeptRecords\x120\n" +
-	"\x05reach\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\x05reach\"\xba\x04\n" +
+	"\x05reach\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\x05reach\x12\x1c\n" +
+	"\tunchanged\x18\x0f \x03(\tR\tunchanged\"\xcc\x04\n" +
 	"\tUndoField\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\tR\x06record\x12B\n" +
 	"\rlocal_records\x18\x02 \x03(\v2\x1d.entente.admin.v1.LocalRecordR\flocalRecords\x12\x14\n" +
@@ -3443,11 +3456,12 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	" \x03(\v2'.entente.admin.v1.UndoField.ValuesEntryR\x06values\x1a9\n" +
 	"\vValuesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"J\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\\\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13KIND_DELETED_RECORD\x10\x01\x12\x13\n" +
-	"\x0fKIND_NEW_RECORD\x10\x02\"\xd0\x01\n" +
+	"\x0fKIND_NEW_RECORD\x10\x02\x12\x10\n" +
+	"\fKIND_MESSAGE\x10\x03\"\xd0\x01\n" +
 	"\x04Undo\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12*\n" +
