@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -178,15 +177,14 @@ func (s *UndoService) planWhole(tx store.Tx, sel *selection, life *crdt.Register
 	if last := edits[len(edits)-1]; posted {
 		reverts = append(reverts, revert{key: life.Op.Key, kind: adminv1.UndoField_KIND_MESSAGE, op: last.Op, stamp: last.Stamp, code: codeMessage})
 	}
-	switch {
-	case whole == nil:
-	case !whole.takesKeyOf.IsZero(), posted && whole.code == effect.RefusedNotDeleted:
+	if whole != nil && whole.takesKeyOf.IsZero() && (!posted || whole.code != effect.RefusedNotDeleted) {
+		reverts = append(reverts, *whole)
+	}
+	if rules.IsDeleted(life) || whole != nil && whole.code == "" {
 		return reverts, nil
-	default:
-		return append(reverts, *whole), nil
 	}
 	for _, l := range edits {
-		if !links.IsAbsence(l.Field) || rules.IsDeleted(life) {
+		if !links.IsAbsence(l.Field) {
 			continue
 		}
 		r, err := s.planUnsentDelete(tx, sel, life.Op.Key.Sibling(l.Field), l)
@@ -219,11 +217,11 @@ func (s *UndoService) planUnsentDelete(tx store.Tx, sel *selection, key crdt.Key
 	return nil, nil
 }
 
-// isPosted reports whether the edits of a record have caused a message in one of the agent's chats.
+// isPosted reports whether the edits of a record have caused a message or a reply in one of the agent's chats.
 func (s *UndoService) isPosted(tx store.Tx, life *crdt.Register, edits []*journal.Line) (bool, error) {
 	for _, system := range s.SystemsFor(life.Op.Key) {
 		posts := func(l *journal.Line) bool {
-			return l.Code == journal.WasCreated || slices.ContainsFunc(binding.OnChange(system.Binding), func(n binding.ChangeNote) bool { return n.Field == l.Field })
+			return l.Code == journal.WasCreated || system.Binding.Receives(system.Pact.FieldOf(life.Op.Key.Sibling(l.Field)))
 		}
 		if !system.Binding.WriteOnly() || system.Capabilities().Deletes || !slices.ContainsFunc(edits, posts) {
 			continue

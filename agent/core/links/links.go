@@ -133,8 +133,12 @@ func Revoke(t *txn.Txn, system string, sh *shadow.Record) error {
 }
 
 // UnlinkIfDetached is called for a shared record whose delete was undone. If the local copy has been deleted, it drops the
-// link, so that the copy is created again.
+// link, so that the copy is created again. A table that is only read keeps the link, so that a user can insert the row again with any
+// values.
 func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
+	if sys := t.Config.Systems[system]; sys.ReadOnly && sys.Capabilities.Table {
+		return nil
+	}
 	sh, err := t.LoadShadow(system, id)
 	if err != nil || sh == nil || !sh.State().IsDetached() {
 		return err

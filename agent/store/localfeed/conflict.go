@@ -54,12 +54,12 @@ func ConflictsOf(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 	return out, err
 }
 
-// closeDuplicateCreates hides the conflicts that arise when two sites create the same record
-// concurrently: both write "live" to its lifecycle register, and one op loses. It only removes them
+// closeDuplicateLifecycles hides the conflicts that arise when two sites create or delete the same record
+// concurrently: both write the same to its lifecycle register, and one op loses. It only removes them
 // from the index of open conflicts. Resolving them with an op is not safe, because that op could
-// win against a delete. A losing undelete stays open while the record is deleted. A losing create is hidden
+// win against a delete. A losing undelete stays open while the record is deleted. A losing create or delete is hidden
 // by any later version, so that the result does not depend on which ones the feed delivered in between.
-func closeDuplicateCreates(tx store.Tx, lifecycle crdt.Key) error {
+func closeDuplicateLifecycles(tx store.Tx, lifecycle crdt.Key) error {
 	open, err := ConflictsOf(tx, lifecycle)
 	if err != nil || len(open) == 0 {
 		return err
@@ -70,11 +70,11 @@ func closeDuplicateCreates(tx store.Tx, lifecycle crdt.Key) error {
 	}
 	for i := range open {
 		l, err := crdt.DecodeConflict(&open[i].Op)
-		if err != nil || !isLiveOp(&l.Loser) {
+		if err != nil || l.Loser.Key.Field != crdt.FieldLifecycle {
 			continue
 		}
-		isCreate, replaced := l.Loser.Base == crdt.Base{}, current.Op.Stamp > l.Winner.Stamp
-		if current.Op.Stamp < l.Winner.Stamp || !isLiveOp(&current.Op) && (!isCreate || !replaced) {
+		isUndelete, replaced := isLiveOp(&l.Loser) && l.Loser.Base != crdt.Base{}, current.Op.Stamp > l.Winner.Stamp
+		if current.Op.Stamp < l.Winner.Stamp || isLiveOp(&current.Op) != isLiveOp(&l.Loser) && (isUndelete || !replaced) {
 			continue
 		}
 		if err := HideConflict(tx, open[i].Op.Key); err != nil {

@@ -32,6 +32,8 @@ func TestDuplicateCreateIsHiddenInAnyOrder(t *testing.T) {
 		{"only the delete", []crdt.Register{conflict(first, second), deleted}, 0},
 		{"the delete first", []crdt.Register{deleted, conflict(first, second)}, 0},
 		{"lost to the delete", []crdt.Register{first, conflict(first, deleted), deleted}, 1},
+		{"two deletes", []crdt.Register{deleted, conflict(deleted, deletedAgain), deletedAgain}, 0},
+		{"a delete lost to a live record", []crdt.Register{conflict(deleted, lifecycle(8, crdt.Lifecycle{})), lifecycle(8, crdt.Lifecycle{})}, 1},
 		{"an undelete lost to two deletes", []crdt.Register{conflict(undelete, deleted), deleted, deletedAgain}, 1},
 	} {
 		err := store.NewMemory().Update(func(tx store.Tx) error {

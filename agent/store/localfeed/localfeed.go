@@ -197,7 +197,7 @@ func updateIndexes(tx store.Tx, old, next *crdt.Register) error {
 		}
 	}
 	if key.Field == crdt.FieldLifecycle || isConflict && conflictOf == crdt.FieldLifecycle {
-		return closeDuplicateCreates(tx, key.Sibling(crdt.FieldLifecycle))
+		return closeDuplicateLifecycles(tx, key.Sibling(crdt.FieldLifecycle))
 	}
 	return nil
 }

@@ -151,7 +151,7 @@ func TestUndoDeletesNoRowThatHasOnlyEnteredTheSync(t *testing.T) {
 		a.administer(createTables("items") + insertRows("items", 0, 5) + "INSERT INTO items VALUES (5, 1, 0);")
 		createSync(a, b, a.name, b.name, "--no-start")
 		a.entente("sync", "edit", "shop", "--match", a.name+":it.x == 0", "--yes")
-		a.entente("sync", "resume", "shop")
+		createSync(a, b, a.name, b.name)
 		b.awaitCount(5, "items")
 		since := moment()
 		a.exec("UPDATE items SET x = 0 WHERE id = 5")

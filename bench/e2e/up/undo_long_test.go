@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 	"github.com/entente-sync/entente/connectors/sim/hubspotsim"
 	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
-	"github.com/entente-sync/entente/connectors/sim/shopifysim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -93,17 +92,17 @@ func TestUndoAndRestoreBringBackWhatJiraHad(t *testing.T) {
 	}
 }
 
-// call sends a request to a simulator as a user does.
-func call(t *testing.T, c *day.Company, method, path, body string, authorize func(*http.Request)) {
+// deleteIssue deletes an issue in Jira as a user.
+func deleteIssue(issue ticket) {
+	t, user := issue.t, issue.c.Sim.Definition.UserAuth
 	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), method, c.Connect[1]+path, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodDelete, issue.c.Connect[1]+"/rest/api/3/issue/"+string(issue.key), nil)
 	must(t, err)
-	req.Header.Set("Content-Type", "application/json")
-	authorize(req)
+	req.SetBasicAuth(user.Username, user.Secret.Reveal())
 	resp, err := http.DefaultClient.Do(req)
 	must(t, err)
-	if must(t, resp.Body.Close()); resp.StatusCode >= http.StatusBadRequest {
-		t.Fatalf("%s %s: %s", method, path, resp.Status)
+	if must(t, resp.Body.Close()); resp.StatusCode != http.StatusNoContent {
+		t.Fatal(resp.Status)
 	}
 }
 
@@ -124,9 +123,8 @@ func TestUndoOfAOneWayCopyOfTickets(t *testing.T) {
 	u.wantInSync()
 
 	period = u.fromNow()
-	user := jira.Sim.Definition.UserAuth
-	call(t, jira, http.MethodDelete, "/rest/api/3/issue/"+string(issue.key), "", func(r *http.Request) { r.SetBasicAuth(user.Username, user.Secret.Reveal()) })
-	u.Verify() // Jira lists no deletes
+	deleteIssue(issue)
+	u.awaitUndoable(period, 1)
 	u.undo(period, "DELETED_RECORD undo.not_recreatable")
 	wantText(t, u.Entente("record", "undo", "--since", "1h", "--csv"), ",Printer,", "It jams.")
 }
@@ -242,7 +240,7 @@ func TestUndoBringsBackAContactWithItsCompany(t *testing.T) {
 			ada := addRow(t, hubspot, "contact.contact", "email", "ada@globex.example", "last_name", "Okafor", "company", string(company))
 			u := newUndoer(t, hubspot, salesforce)
 			u.Entente("sync", "create", "hubspot", "salesforce", "--kind", "contact", "--existing", "copy")
-			awaitRows(t, salesforce, "contact.contact", "email company", "ada@globex.example Globex")
+			awaitRows(t, salesforce, "contact.contact", "email company_name", "ada@globex.example Globex")
 			if name == "deletes" {
 				u.syncDeletes()
 			}
@@ -254,8 +252,9 @@ func TestUndoBringsBackAContactWithItsCompany(t *testing.T) {
 				awaitRows(t, salesforce, "contact.company", "name", "")
 			}
 			u.undo(period, "DELETED_RECORD", "DELETED_RECORD")
-			for _, c := range []*day.Company{hubspot, salesforce} {
-				awaitRows(t, c, "contact.contact", "email last_name company", "ada@globex.example Okafor Globex")
+			// Ada is a lead in Salesforce, which has only its company's name.
+			for c, company := range map[*day.Company]string{hubspot: "company", salesforce: "company_name"} {
+				awaitRows(t, c, "contact.contact", "email last_name "+company, "ada@globex.example Okafor Globex")
 				awaitRows(t, c, "contact.company", "name", "Globex")
 			}
 			editFirstRow(t, salesforce, "contact.contact", "last_name", "Novak")
@@ -343,12 +342,7 @@ func TestUndoBringsBackAProductAndReversesItsStock(t *testing.T) {
 			awaitStock("MUG 37")
 
 			period = u.fromNow()
-			var product connectors.Key
-			shop.Sim.Edit(func(e simkit.Editor) { product = e.Rows("catalog", "product")[0].Key })
-			call(t, shop, http.MethodPost, "/admin/api/2026-07/graphql.json",
-				`{"query": "mutation { productDelete(input: {id: \"gid://shopify/Product/`+string(product)+`\"}) { deletedProductId } }"}`,
-				func(r *http.Request) { r.Header.Set("X-Shopify-Access-Token", shopifysim.Token) })
-			u.Verify() // finds the variant and its stock missing
+			erp.run("DELETE FROM stock; DELETE FROM variant; DELETE FROM product") // Shopify reports no deletes
 			if u.awaitUndoable(period, 3); name == "deletes" {
 				awaitStock("")
 			}
