@@ -224,6 +224,36 @@ func TestUndeleteOfARowThatBothSitesHaveDeleted(t *testing.T) {
 	})
 }
 
+func TestUndoOfADeleteThatWasNotSent(t *testing.T) {
+	t.Parallel()
+	w, acme, globex := newKeyedWorld(t, 1, nil)
+	a := acme.createRecord("k1", "one")
+	w.runUntilIdle()
+	id := acme.recordOf(a)
+	w.must(acme.sys.Delete(a))
+	w.runUntilIdle()
+	acme.wantHoldCodes(model.CodeDeletedHere)
+	undo := event.UndoCommand{NowMillis: acme.clock(), Pact: "ops", Record: id, Field: crdt.AbsenceField("acme", "desk")}
+	undo.Op = acme.currentOp(a, undo.Field)
+	// The world's pact has comments, so its records count as tickets.
+	if r := acme.runCommand(undo); r.Refusal.Code != effect.RefusedNotRecreated {
+		t.Fatalf("the result for a ticket is %+v", r)
+	}
+	p := *acme.cfg.Pacts["ops"]
+	p.Fields = slices.DeleteFunc(slices.Clone(p.Fields), func(f pact.Field) bool { return f.Type.IsCollection() })
+	acme.cfg.Pacts["ops"] = &p
+	for _, want := range []string{"", effect.RefusedFieldChanged} {
+		if r := acme.runCommand(undo); r.Refusal.Code != want {
+			t.Fatalf("the result is %+v, want the code %q", r, want)
+		}
+	}
+	w.runUntilIdle()
+	for _, s := range []*site{acme, globex} {
+		s.wantTitles("one")
+		s.wantHoldCodes()
+	}
+}
+
 // sendOnly is a binding that does not receive one field.
 type sendOnly struct {
 	model.Binding

@@ -284,6 +284,9 @@ func applyTask(r *run, task plan.Task) error {
 	case plan.ForgetTarget:
 		return refs.ForgetTarget(t, system, r.Rec.Key)
 	case plan.RewriteReferrers:
+		if r.Rec == nil { // an operator's command has no read
+			return refs.RewriteReferrers(t, plan.LocalPlace(system, r.Shadow.Key))
+		}
 		return refs.RewriteReferrers(t, plan.LocalPlace(system, r.Rec.Key))
 	case plan.ReleaseKey:
 		return links.ReleasePrimaryKey(t, system, id)

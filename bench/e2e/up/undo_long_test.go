@@ -164,7 +164,7 @@ func parseFields(t *testing.T, pairs []string) simkit.Values {
 func awaitRows(t *testing.T, c *day.Company, recordType, fields, want string) {
 	t.Helper()
 	pact, record, _ := strings.Cut(recordType, ".")
-	rig.Within(t, 3*time.Minute, recordType+" in "+c.Connector, func() error {
+	rig.Within(t, 90*time.Second, recordType+" in "+c.Connector, func() error {
 		var all []string
 		c.Sim.Edit(func(e simkit.Editor) {
 			for _, row := range e.Rows(pact, record) {
@@ -214,10 +214,11 @@ func (u *undoer) syncDeletes() {
 // awaitUndoable waits until an undo would take back or list n changes. A delete is sent only after a further listing.
 func (u *undoer) awaitUndoable(req *adminv1.UndoEditsRequest, n int) {
 	u.t.Helper()
-	rig.Within(u.t, 3*time.Minute, "the changes", func() error {
+	rig.Within(u.t, 2*time.Minute, "the changes", func() error {
+		u.agents.AwaitPolls(u.t)
 		resp, err := u.API().UndoEdits(u.t.Context(), req)
 		if err == nil && len(resp.Fields) < n {
-			return fmt.Errorf("got %v", resp)
+			return fmt.Errorf("got %d; %w", len(resp.Fields), u.CheckInbox("--all"))
 		}
 		return err
 	})
