@@ -121,8 +121,10 @@ func (s *selection) hasEdit(key crdt.Key, l *journal.Line) bool {
 		return l.Op == s.op
 	}
 	at := l.Stamp.Millis()
-	// The stamp of an opt-in is far older than its edit; see plan.Op.SetStamp.
-	if field, ok := s.pact.FieldForKey(key); ok && field.Type == pact.TypeConsent {
+	// The stamp of an opt-in is far older than its edit; see plan.Op.SetStamp. Outside a database, that of a delete may be the time of
+	// the record's last edit.
+	isUndated := l.Code == journal.WasDeleted && !s.pact.ViewFor(key.Type).PrimaryKey
+	if field, ok := s.pact.FieldForKey(key); isUndated || ok && field.Type == pact.TypeConsent {
 		at = l.AtMillis
 	}
 	return at >= s.sinceMillis && at < s.untilMillis && (s.req.Site == "" || s.req.Site == string(l.Op.Author.Site)) &&
