@@ -39,9 +39,13 @@ func testUpContinues(t *testing.T, r release) {
 	dir := filepath.Join(r.unpack(t, "up"), "up")
 	upgraded := time.Now()
 	up := startUp(t, r, dir, databasesIn(dir))
-	checkDatabasesSync(t, up, dir)
+	if checkDatabasesSync(t, up, dir); r.isV02() || filepath.Base(r.dir) == "0.3.0" {
+		checkUndoSinceUpgrade(t, up, dir, upgraded)
+	}
+}
 
-	// The release has kept no old values, so an undo reaches back to the upgrade.
+// checkUndoSinceUpgrade undoes the edit of checkDatabasesSync, in the store of a release that has kept no old values.
+func checkUndoSinceUpgrade(t *testing.T, up *rig.Server, dir string, upgraded time.Time) {
 	undo := &adminv1.UndoEditsRequest{Since: timestamppb.New(time.Unix(0, 0)), Field: "name"}
 	preview, err := up.API().UndoEdits(t.Context(), undo)
 	must(t, err)

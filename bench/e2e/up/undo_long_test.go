@@ -344,7 +344,7 @@ func TestUndoBringsBackAProductAndReversesItsStock(t *testing.T) {
 
 			period = u.fromNow()
 			erp.run("DELETE FROM stock; DELETE FROM variant; DELETE FROM product") // Shopify reports no deletes
-			u.awaitUndoable(period, 3) // Shopify cannot delete a stock level, so there the deletes wait in the inbox
+			u.awaitUndoable(period, 3)                                             // Shopify cannot delete a stock level, so there the deletes wait in the inbox
 			u.undo(period, "DELETED_RECORD", "DELETED_RECORD", "DELETED_RECORD")
 			awaitRows(t, shop, "catalog.variant", "sku price", "MUG 14 USD")
 			awaitStock("MUG 37")
