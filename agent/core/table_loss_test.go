@@ -124,6 +124,13 @@ func TestRejectionTakesBackTheSentDeletes(t *testing.T) {
 	acme.restart()
 	w.now += 48 * time.Hour.Milliseconds() // the question waits for a weekend
 	w.drain()
+	acme.view(func(tx store.Tx) error {
+		n, err := waits.CountSentDeletes(tx, acme.cfg, "order")
+		if n != 75 {
+			t.Errorf("the question counts %d sent deletes, want 75", n)
+		}
+		return err
+	})
 	acme.decide(model.BrakeDeleteOut, true, "order")
 	wantSynced(acme, globex, orders(1, 150)...)
 

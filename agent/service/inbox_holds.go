@@ -83,6 +83,8 @@ type holdTally struct {
 	id                     string
 	systems                []string
 	records, changes, open int
+	// sentDeletes is InboxItem.sent_deletes.
+	sentDeletes int
 	// oldest has the oldest holds, in order. It may be out of date, and only tells which holds to read.
 	oldest []model.Hold
 }
@@ -113,6 +115,13 @@ func (v *inboxView) tallyHolds() (all []*holdTally, err error) {
 		if t == nil {
 			t = &holdTally{id: id}
 			byID[id], all = t, append(all, t)
+		}
+		if h.Code == model.BrakeDeleteOut.Code() && !slices.Contains(t.systems, h.System) {
+			sent, err := waits.CountSentDeletes(v.tx, v.Engine.Core(), h.System)
+			if err != nil {
+				return err
+			}
+			t.sentDeletes += sent
 		}
 		of := owner{id: id, system: h.System, key: string(h.Key)} // the hold of a comment names its record only by the key
 		if h.Key == "" {
@@ -214,7 +223,7 @@ func (v *inboxView) holdEntry(t *holdTally, sample []model.Hold) (*inboxEntry, e
 	e := &inboxEntry{systems: slices.Clone(t.systems), InboxItem: &adminv1.InboxItem{
 		Id: t.id, Kind: adminv1.InboxItem_KIND_CHANGE, Severity: adminv1.InboxItem_SEVERITY_ACT, Code: first.Code, Outgoing: first.Outgoing,
 		Records: uint32(t.records), Changes: uint32(t.changes), Since: Time(first.SinceMillis), Actions: v.withBoth(first, itemActions(first)),
-		ForeignKey: first.Referrer.Name, Grant: first.Referrer.Grant, ReusedIds: first.Reused,
+		ForeignKey: first.Referrer.Name, Grant: first.Referrer.Grant, ReusedIds: first.Reused, SentDeletes: uint32(t.sentDeletes),
 	}}
 	if first.Referrer.Cascades {
 		e.Actions = slices.Insert(e.Actions, len(e.Actions)-1, admin.Always)

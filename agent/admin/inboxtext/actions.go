@@ -151,9 +151,9 @@ func labelTemplate(item *adminv1.InboxItem, action adminv1.InboxAction) Label {
 		return Label{answer[0].Text, answer[0].Warning, "Approved {changes}. The receiving side may ask for an approval too."}
 	case action == admin.Approve:
 		return Label{answer[0].Text, answer[0].Warning, "Approved {changes}."}
-	case action == admin.Reject && isLoss && item.Statement:
+	case action == admin.Reject && item.SentDeletes > 0:
 		return Label{
-			"Restore {it/them} in {system}", "The rows that this table lost earlier in the same hour come back too, on every side. " +
+			"Restore {it/them} in {system}", "Every side also gets back the {sent} that this table lost earlier in the same hour, even if deleted on purpose. " +
 				"A table that only sends does not get its rows back.", "Rejected {changes}.",
 		}
 	case action == admin.Reject && isLoss && item.Noun == "row":

@@ -172,6 +172,9 @@ func variantsOf(item *adminv1.InboxItem) (all []string) {
 	if item.File {
 		all = append(all, "/file")
 	}
+	if item.SentDeletes > 0 {
+		all = append(all, "/sent")
+	}
 	if item.Statement {
 		all = append(all, "/statement")
 	}
@@ -259,6 +262,8 @@ func expand(name string, item *adminv1.InboxItem) (text string, isName bool) {
 		return some(item.Changes, FieldNoun(item.Field)), false
 	case "changes":
 		return admin.Count(item.Changes, "change"), false
+	case "sent":
+		return admin.Count(item.SentDeletes, noun), false
 	case "key":
 		if item.ForeignKey == "*" {
 			return "any foreign key", false

@@ -115,6 +115,13 @@ func TestWords(t *testing.T) {
 	if got := LabelOf(lowest, nil, admin.Pair).Text; got != "Save and retry 14 issues" {
 		t.Errorf("label = %q", got)
 	}
+	loss := newItem(model.BrakeDeleteOut.Code(), 40)
+	loss.Noun, loss.Statement, loss.SentDeletes = "row", true, 3
+	for _, got := range []string{Of(loss).Effect, LabelOf(loss, nil, admin.Reject).Warning} {
+		if !strings.Contains(got, " 3 rows ") {
+			t.Errorf("%q does not count the rows whose deletes were sent", got)
+		}
+	}
 	file := &adminv1.InboxRecord{Field: &adminv1.InboxField{Type: string(pact.TypeAttachments)}, Waiting: &adminv1.InboxValue{Text: "trace.har", Bytes: 48e6}}
 	if got := Waiting(file); got != "trace.har (48 MB)" {
 		t.Errorf("file = %q", got)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -202,6 +203,29 @@ func askIfMostAreAbsent(t *txn.Txn, system string, absent int64) error {
 func AskedSince(t *txn.Txn, system string) (millis int64, err error) {
 	st, err := brakeRow(system, model.BrakeDeleteOut).Load(t.Tx)
 	return st.GetAskedFromMillis(), err
+}
+
+// CountSentDeletes returns the number of a table's rows whose deletes were sent, and which the rejection of its open question
+// would bring back. It leaves out the rows that are back already.
+func CountSentDeletes(tx store.Tx, cfg *model.Config, system string) (int, error) {
+	st, err := brakeRow(system, model.BrakeDeleteOut).Load(tx)
+	if err != nil {
+		return 0, err
+	}
+	p := cfg.PactOf(system)
+	if p == nil || st.AskedFromMillis == 0 {
+		return 0, nil
+	}
+	deleted := map[crdt.RecordID]bool{} // a row is listed for each of its deletes
+	err = sentDeletes(system).Each(tx, uint64(st.AskedFromMillis), func(w wait.Wait) error {
+		id := crdt.RecordID([]byte(w.Subject))
+		life, _, err := txn.Desired(tx, plan.RegisterKey(p, id, crdt.FieldLifecycle))
+		if !life.IsZero() && plan.IsDeleted(&life) {
+			deleted[id] = true
+		}
+		return err
+	})
+	return len(deleted), err
 }
 
 // TakeSentDeletes returns up to n records of a table whose deletes were sent since the given time, and for which match is true. It

@@ -302,6 +302,8 @@ type InboxItem struct {
 	Actions []InboxAction `protobuf:"varint,18,rep,packed,name=actions,proto3,enum=entente.admin.v1.InboxAction" json:"actions,omitempty"`
 	// True if a table has lost over half of its rows or was replaced, or if one statement has edited most of its rows.
 	Statement bool `protobuf:"varint,19,opt,name=statement,proto3" json:"statement,omitempty"`
+	// The number of rows that the table lost before it asked, and whose deletes were sent. A rejection brings those back too.
+	SentDeletes uint32 `protobuf:"varint,75,opt,name=sent_deletes,json=sentDeletes,proto3" json:"sent_deletes,omitempty"`
 	// The systems whose rules INBOX_ACTION_ALWAYS changes.
 	AlwaysSystems []string `protobuf:"bytes,40,rep,name=always_systems,json=alwaysSystems,proto3" json:"always_systems,omitempty"`
 	// True for the approval of changes in a file, which may be cut off or reformatted.
@@ -484,6 +486,13 @@ func (x *InboxItem) GetStatement() bool {
 		return x.Statement
 	}
 	return false
+}
+
+func (x *InboxItem) GetSentDeletes() uint32 {
+	if x != nil {
+		return x.SentDeletes
+	}
+	return 0
 }
 
 func (x *InboxItem) GetAlwaysSystems() []string {
@@ -1676,7 +1685,7 @@ var File_entente_admin_v1_agent_inbox_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x93\n" +
+	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb6\n" +
 	"\n" +
 	"\tInboxItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
@@ -1698,7 +1707,8 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\aexample\x18\x10 \x01(\v2\x1d.entente.admin.v1.InboxRecordR\aexample\x12\x16\n" +
 	"\x06reason\x18\x11 \x01(\tR\x06reason\x127\n" +
 	"\aactions\x18\x12 \x03(\x0e2\x1d.entente.admin.v1.InboxActionR\aactions\x12\x1c\n" +
-	"\tstatement\x18\x13 \x01(\bR\tstatement\x12%\n" +
+	"\tstatement\x18\x13 \x01(\bR\tstatement\x12!\n" +
+	"\fsent_deletes\x18K \x01(\rR\vsentDeletes\x12%\n" +
 	"\x0ealways_systems\x18( \x03(\tR\ralwaysSystems\x12\x12\n" +
 	"\x04file\x18< \x01(\bR\x04file\x12\x18\n" +
 	"\asubject\x18\x14 \x01(\tR\asubject\x12\x1a\n" +
