@@ -14,7 +14,7 @@ import (
 var (
 	dump       = flag.String("dump", "", "copy the database that this `file` of SQL creates, instead of the test's own")
 	dumpKind   = flag.String("dump-kind", postgres, "the kind of that file: postgres or mysql")
-	seed       = flag.Uint64("seed", 1, "seed of the applications")
+	seed       = flag.Uint64("seed", 1, "seed of the applications, and of the accidents")
 	transcript = flag.Bool("transcript", false, "log each command with its output")
 )
 
