@@ -62,7 +62,11 @@ func (dialect) StorageFile(ctx context.Context, s sqltable.Session, d *sqltable.
 	return rows[0].Text(0), err
 }
 
-const schemaEntrySQL = `SELECT group_concat(sql), max(iif(type = 'table' AND name = ?, rowid, 0)) FROM (SELECT rowid, * FROM sqlite_schema ORDER BY name)`
+// schemaEntrySQL leaves out the table's own definition. A dump may spell that differently, and the newest table gets its rowid
+// again when it is dropped and created.
+const schemaEntrySQL = `
+SELECT coalesce(group_concat(iif(own, NULL, sql)), ''), max(iif(own, rowid, 0))
+FROM (SELECT rowid, sql, type = 'table' AND name = ? AS own FROM sqlite_schema ORDER BY name)`
 
 // SchemaEntry implements sqltable.StorageReader.
 func (dialect) SchemaEntry(ctx context.Context, s sqltable.Session, d *sqltable.Definition) (schema, entry string, err error) {

@@ -98,6 +98,31 @@ func TestWriteOfATrialIsNoRestore(t *testing.T) {
 	}
 }
 
+// The newest table gets its place in the schema again, and the dump spells its name without the quotes of the rename.
+func TestDumpReplacesAMigratedTable(t *testing.T) {
+	const columns = " (id INTEGER PRIMARY KEY, title TEXT, cents BIGINT);"
+	items := newTable(t, "CREATE TABLE items (id INTEGER PRIMARY KEY, title TEXT); CREATE TABLE others (id)", sqlite.Scope{})
+	items.Must(connectors.WriteOne(t.Context(), items, connectors.Write{Kind: connectors.WriteCreate, Fields: fields{"title": value.Text("new")}}).Err)
+	isReplacedBy := func(statements string) bool {
+		items.Exec(statements)
+		table := items.Object.(*sqltable.Table)
+		_, err := table.Reload(t.Context())
+		items.Must(err)
+		r, err := table.FindRollback(t.Context(), false)
+		items.Must(err)
+		return r != nil && r.Replaced
+	}
+	if isReplacedBy("SELECT 1") || isReplacedBy("CREATE TABLE next"+columns+"DROP TABLE items; ALTER TABLE next RENAME TO items") {
+		t.Error("the migration counts as a replacement")
+	}
+	if isReplacedBy("ALTER TABLE others ADD note TEXT") {
+		t.Error("the migration of another table counts as a replacement")
+	}
+	if !isReplacedBy("DROP TABLE items; CREATE TABLE items" + columns) {
+		t.Error("the dump does not count as a replacement")
+	}
+}
+
 func TestColumnTypes(t *testing.T) {
 	f := newTable(t, `CREATE TABLE items (id TEXT PRIMARY KEY, b BOOLEAN, d DATE, at DATETIME, j JSON, raw BLOB, price DECIMAL(10,2), exact DECIMAL_TEXT, n INT);
 		INSERT INTO items VALUES ('a', 1, '2026-03-01', '2026-03-01T12:00:00.5+02:00', '{"a": [1]}', x'00ff', 19.99, '12345678901234567890.123', 7),
