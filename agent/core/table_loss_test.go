@@ -213,3 +213,35 @@ func TestReplacedTable(t *testing.T) {
 		})
 	}
 }
+
+// The deleted row still has its rating in the old unit.
+func TestRejectionLeavesRowsDeletedBeforeAMigration(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(2) {
+		w, first, second := newRatings(t, seed)
+		both := []*database{first, second}
+		for _, db := range both {
+			sys := db.cfg.Systems["shipper"]
+			sys.Capabilities.Table = true
+			db.cfg.Systems["shipper"] = sys
+		}
+		var before, after []int
+		var keys []connectors.Key
+		for id := 1; id <= 30; id++ {
+			before, after, keys = append(before, id), append(after, 100*id), append(keys, connectors.Key(fmt.Sprint(id)))
+		}
+		first.put(ratings(before...)...)
+		w.drain()
+		first.remove("shipper", keys[29])
+		w.drain()
+		both[seed].alterRating("bigint", 100)
+		w.settle()
+		both[1-seed].alterRating("bigint", 100)
+		w.settle()
+
+		first.remove("shipper", keys[:29]...)
+		w.drain()
+		first.decide(model.BrakeDeleteOut, true, "shipper")
+		wantSynced(first, second, ratings(after[:29]...)...)
+	}
+}

@@ -107,6 +107,11 @@ func enter(t *txn.Txn, system string, m *model.Migration, phase agentv1.Migratio
 
 // requeueNext queues the next rows that wait for a migration. A row that asks is left alone, because no phase affects it.
 func requeueNext(t *txn.Txn, system string, s *agentv1.TableSchema) error {
+	if slices.ContainsFunc(s.Migrations, replacesValues) {
+		if more, err := forgetSentDeletes(t, system); err != nil || more {
+			return err
+		}
+	}
 	var held []model.Hold
 	if err := waits.EachHold(t.Tx, system, s.After, store.Collect(&held, maxRequeuedPerStep)); err != nil {
 		return err
@@ -124,6 +129,28 @@ func requeueNext(t *txn.Txn, system string, s *agentv1.TableSchema) error {
 			s.After = waits.Cursor(&held[len(held)-1])
 		}
 	})
+}
+
+// replacesValues reports whether m is in a phase in which the rewritten values become the shared values.
+func replacesValues(m *model.Migration) bool {
+	return m.Phase == agentv1.Migration_PHASE_SENDING || m.Phase == agentv1.Migration_PHASE_COMPARING || m.Phase == agentv1.Migration_PHASE_RELEASING
+}
+
+// forgetSentDeletes keeps the rejection of a later mass delete from bringing back the rows that were deleted before a migration.
+// No database has migrated their values. more is true if another call must follow.
+func forgetSentDeletes(t *txn.Txn, system string) (more bool, err error) {
+	p := t.PactOf(system)
+	for _, name := range t.SystemsFor(p.Name, p.Record) {
+		ids, err := waits.TakeSentDeletes(t, name, 0, maxRequeuedPerStep, func(crdt.RecordID) (bool, error) { return true, nil })
+		if err != nil {
+			return false, err
+		}
+		if len(ids) == maxRequeuedPerStep {
+			t.WakeAt(t.Now)
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // advanceRound ends a round once a listing has ended that began long enough after the round.
