@@ -3,6 +3,7 @@ package stories
 import (
 	"database/sql"
 	"flag"
+	"fmt"
 	"path/filepath"
 	"testing"
 
@@ -16,12 +17,23 @@ var accidentSeed = flag.Uint64("accident-seed", 0, "play every kind of accident 
 func TestRandomAccidentsOnSQLite(t *testing.T) {
 	t.Parallel()
 	rig.DependOnProgram(t)
-	c := accidents.Config{Seed: 1, Kinds: []accidents.Kind{
-		accidents.WrongUpdate, accidents.Cascade, accidents.Truncate, accidents.OldDump, accidents.OneMigrates, accidents.BothMigrate,
-	}}
 	if *accidentSeed != 0 {
-		c.Seed, c.Kinds = *accidentSeed, accidents.All
+		playAccidents(t, accidents.Config{Seed: *accidentSeed, Kinds: accidents.All})
+		return
 	}
+	// A round mostly waits, so three syncs share the rounds.
+	for i, kinds := range [][]accidents.Kind{
+		{accidents.WrongUpdate, accidents.Cascade}, {accidents.BothMigrate, accidents.Truncate}, {accidents.OneMigrates, accidents.OldDump},
+	} {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			t.Parallel()
+			playAccidents(t, accidents.Config{Seed: uint64(i), Kinds: kinds})
+		})
+	}
+}
+
+// playAccidents completes c with two SQLite files, and runs it.
+func playAccidents(t *testing.T, c accidents.Config) {
 	dir := t.TempDir()
 	paths := []string{filepath.Join(dir, "shop.db"), filepath.Join(dir, "office.db")}
 	for i, path := range paths {
