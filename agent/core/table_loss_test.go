@@ -125,6 +125,13 @@ func TestRejectionTakesBackTheSentDeletes(t *testing.T) {
 	acme.restart()
 	w.now += 48 * time.Hour.Milliseconds() // the question waits for a weekend
 	w.drain()
+	acme.view(func(tx store.Tx) error {
+		n, err := waits.CountSentDeletes(tx, acme.cfg, "order")
+		if n != 75 {
+			t.Errorf("the question counts %d sent deletes, want 75", n)
+		}
+		return err
+	})
 	acme.decide(model.BrakeDeleteOut, true, "order")
 	wantSynced(acme, globex, orders(1, 150)...)
 
@@ -202,5 +209,37 @@ func TestReplacedTable(t *testing.T) {
 			}
 			wantSynced(acme, globex, c.want...)
 		})
+	}
+}
+
+// The deleted row still has its rating in the old unit.
+func TestRejectionLeavesRowsDeletedBeforeAMigration(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(2) {
+		w, first, second := newRatings(t, seed)
+		both := []*database{first, second}
+		for _, db := range both {
+			sys := db.cfg.Systems["shipper"]
+			sys.Capabilities.Table = true
+			db.cfg.Systems["shipper"] = sys
+		}
+		var before, after []int
+		var keys []connectors.Key
+		for id := 1; id <= 30; id++ {
+			before, after, keys = append(before, id), append(after, 100*id), append(keys, connectors.Key(fmt.Sprint(id)))
+		}
+		first.put(ratings(before...)...)
+		w.drain()
+		first.remove("shipper", keys[29])
+		w.drain()
+		both[seed].alterRating("bigint", 100)
+		w.settle()
+		both[1-seed].alterRating("bigint", 100)
+		w.settle()
+
+		first.remove("shipper", keys[:29]...)
+		w.drain()
+		first.decide(model.BrakeDeleteOut, true, "shipper")
+		wantSynced(first, second, ratings(after[:29]...)...)
 	}
 }
