@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/operator"
 	rules "github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
@@ -36,6 +37,7 @@ const (
 	codeNewRecord  = "undo.new_record"
 	codeKeyStays   = "undo.key_stays" // a system would keep the row with the new primary key
 	codeMessage    = "undo.message"
+	codeMigrated   = "undo.migrated"
 )
 
 // maxClockLead is how much later an edit may be dated than its line in the journal, because two clocks are involved.
@@ -170,6 +172,14 @@ func (s *UndoService) planField(tx store.Tx, sel *selection, key crdt.Key, edits
 	if err != nil || current.IsZero() {
 		return nil, err
 	}
+	migrated, err := s.migratedMillis(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	// The old values up to a migration of the column are in its former unit.
+	if later := lists.Filter(edits, func(l *journal.Line) bool { return l.AtMillis > migrated }); len(later) > 0 {
+		edits = later
+	}
 	r := revert{key: key, op: current.Op.ID(), stamp: current.Op.Stamp}
 	run := firstOfRun(edits, r.op)
 	first := cmp.Or(run, edits[0])
@@ -188,12 +198,31 @@ func (s *UndoService) planField(tx store.Tx, sel *selection, key crdt.Key, edits
 		r.code = codeUnreadable
 	case now.Equal(previous) && !mayDiffer:
 		return nil, nil
+	case first.AtMillis <= migrated:
+		r.code = codeMigrated
 	case run == nil:
 		r.code = effect.RefusedFieldChanged
 	default:
 		r.code = s.writeRefusal(sel.pact, key, previous, now)
 	}
 	return []revert{r}, nil
+}
+
+// migratedMillis returns when a migration has last changed the type and the values of a register's column, or 0. For a lifecycle,
+// any migration of the table counts.
+func (s *UndoService) migratedMillis(tx store.Tx, key crdt.Key) (millis int64, err error) {
+	for _, system := range s.SystemsFor(key) {
+		state, err := waits.LoadSystemState(tx, system.Name)
+		if err != nil {
+			return 0, err
+		}
+		for field, at := range state.GetSchema().GetMigratedMillis() {
+			if key.Field == crdt.FieldLifecycle || field == string(key.Field) {
+				millis = max(millis, at)
+			}
+		}
+	}
+	return millis, nil
 }
 
 // planCounter returns a revert for each selected change of a counter's share. A change stays in effect until the next baseline, and

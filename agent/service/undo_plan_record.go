@@ -73,7 +73,14 @@ func (s *UndoService) planLifecycle(tx store.Tx, sel *selection, id crdt.RecordI
 	}
 	r := &revert{key: life.Op.Key, kind: adminv1.UndoField_KIND_DELETED_RECORD, op: life.Op.ID(), stamp: life.Op.Stamp}
 	refusal, err := operator.CheckRecordUndo(s.view(tx), sel.pact.ViewFor(r.key.Type), id, deleted)
-	if r.code = refusal.Code; err != nil || deleted {
+	if r.code = refusal.Code; err != nil {
+		return nil, err
+	}
+	if deleted {
+		migrated, err := s.migratedMillis(tx, r.key)
+		if first.AtMillis <= migrated { // no database has migrated the row's values
+			r.code = codeMigrated
+		}
 		return r, err
 	}
 	// A record that is older than the sync is not new, although it was shared in the period.

@@ -20,9 +20,11 @@ const (
 // isReplaced reports whether the rows of a truncated or replaced table are being compared with their shadows.
 func isReplaced(p *plan.Planner) bool { return isComparing(p) && p.State.Restore.Replaced }
 
-// MayBeReloading reports whether a table was just truncated or replaced, or may be at any time because that is always allowed.
-func MayBeReloading(p *plan.Planner) bool {
-	return isReplaced(p) || p.Sys.Capabilities.Table && p.Sys.Brakes[model.BrakeDeleteOut] == model.BrakeOff
+// AwaitsSearch reports whether the search for absent rows will decide about a row that a read has missed. That is so if the table
+// has no log of its deletes, was just truncated or replaced, or may be at any time because that is always allowed.
+func AwaitsSearch(p *plan.Planner) bool {
+	c := &p.Sys.Capabilities
+	return isReplaced(p) || c.Table && (!c.DeleteEvidence || p.Sys.Brakes[model.BrakeDeleteOut] == model.BrakeOff)
 }
 
 // describeMissed returns the message for the hold of a missed change. That is usual, unless the table was replaced.

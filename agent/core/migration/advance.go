@@ -95,7 +95,11 @@ func enter(t *txn.Txn, system string, m *model.Migration, phase agentv1.Migratio
 		if phase != agentv1.Migration_PHASE_WAITING && phase != agentv1.Migration_PHASE_SENDING {
 			m.Turn, m.Answered = 0, max(m.Answered, m.Turn)
 		}
+		replaced := replacesValues(m)
 		m.Phase, m.RoundMillis, m.Polled, m.Rewritten = phase, 0, false, 0
+		if replaced || replacesValues(m) {
+			plan.SetInMap(&s.MigratedMillis, m.Field, t.Now)
+		}
 		s.Requeuing, s.After = true, nil
 	})
 	if err != nil {

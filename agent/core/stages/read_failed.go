@@ -28,7 +28,7 @@ const maxEndedReads = 300
 // retries take about a minute.
 const maxQuietReads = 6
 
-// maxReloadReads is how often a read may miss a row of a table that is being reloaded, before the row is held. The reads take about
+// maxReloadReads is how often a read may miss a row that awaits the search for absent rows, before the row is held. The reads take about
 // a minute.
 const maxReloadReads = 6
 
@@ -111,7 +111,7 @@ func handleMissing(p *CallInput, fault *model.Fault) {
 	case p.HoldCode(p.ID) == model.BrakeRestored.Code():
 		// The hold of a restored record stays, together with the operator's decision on it.
 		readAgain(p, p.Config.MaxRetryDelay())
-	case notFound && p.Call.Attempts < maxReloadReads && lifecycle.MayBeReloading(p.Planner):
+	case notFound && p.Call.Attempts < maxReloadReads && lifecycle.AwaitsSearch(p.Planner):
 		// The search for absent rows is about to report the row as deleted, unless it comes back.
 		readAgain(p, 0)
 	case !holdAbsent(p, fault):

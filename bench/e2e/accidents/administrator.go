@@ -91,9 +91,6 @@ func (r *run) awaitHeldOrSynced() {
 		differing, items := r.sides[0].read(syncedTables...).differing(r.sides[1].read(syncedTables...)), r.questions()
 		held := map[string]bool{}
 		for _, h := range r.holds() {
-			if h.Code == model.CodeMissingElsewhere { // a read has met the accident; the hold must end once the row is back
-				continue
-			}
 			isAsked := rejections[h.Code] != "" && !h.Quiet && lists.ContainsBy(items, (*adminv1.InboxItem).GetCode, h.Code)
 			if !isAsked && h.Code != model.CodeReferenced {
 				return fmt.Errorf("a change waits with %v", h)

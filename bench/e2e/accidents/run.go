@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	_ "modernc.org/sqlite" // the oracle
+	_ "github.com/entente-sync/entente/connectors/sqlite" // registers the driver
 
 	"github.com/entente-sync/entente/bench/rig"
 )

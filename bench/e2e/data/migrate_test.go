@@ -80,7 +80,10 @@ func TestMigrationIsSafeInAnyOrder(t *testing.T) {
 			for _, table := range tables {
 				b.awaitRow(table + " WHERE id = 30 AND (SELECT count(*) FROM " + table + ") = 30")
 			}
+			since := time.Now().UTC().Format(time.RFC3339Nano)
 			migrateInBothOrders(a, b)
+			// An undo must not write the former unit into the migrated column.
+			wantText(t, a.entente("record", "undo", "--since", since, "--json"), `"undo.migrated"`)
 			migrateWhileStopped(a, b)
 			for _, s := range agentsOf(a, b) {
 				s.awaitItems()

@@ -489,15 +489,17 @@ func (x *SystemState) GetRecoveryMillis() int64 {
 
 // TableSchema has the column types that the agent knows, and the migrations that it has noticed; see package migration.
 type TableSchema struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Digest        string                 `protobuf:"bytes,1,opt,name=digest" json:"digest,omitempty"`    // connectors.Columns.Digest
-	Binding       uint32                 `protobuf:"varint,2,opt,name=binding" json:"binding,omitempty"` // revision of the binding with which the columns were found
-	Columns       []*KnownColumn         `protobuf:"bytes,3,rep,name=columns" json:"columns,omitempty"`
-	Migrations    []*Migration           `protobuf:"bytes,4,rep,name=migrations" json:"migrations,omitempty"` // the latest of each field, also if it is done
-	Requeuing     bool                   `protobuf:"varint,5,opt,name=requeuing" json:"requeuing,omitempty"`  // the rows that wait for a migration are being queued
-	After         []byte                 `protobuf:"bytes,6,opt,name=after" json:"after,omitempty"`           // the hold after which that continues
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Digest     string                 `protobuf:"bytes,1,opt,name=digest" json:"digest,omitempty"`    // connectors.Columns.Digest
+	Binding    uint32                 `protobuf:"varint,2,opt,name=binding" json:"binding,omitempty"` // revision of the binding with which the columns were found
+	Columns    []*KnownColumn         `protobuf:"bytes,3,rep,name=columns" json:"columns,omitempty"`
+	Migrations []*Migration           `protobuf:"bytes,4,rep,name=migrations" json:"migrations,omitempty"` // the latest of each field, also if it is done
+	Requeuing  bool                   `protobuf:"varint,5,opt,name=requeuing" json:"requeuing,omitempty"`  // the rows that wait for a migration are being queued
+	After      []byte                 `protobuf:"bytes,6,opt,name=after" json:"after,omitempty"`           // the hold after which that continues
+	// When the values of a migration last replaced the shared values, by field. The key "" stands for a migration of rows.
+	MigratedMillis map[string]int64 `protobuf:"bytes,7,rep,name=migrated_millis,json=migratedMillis" json:"migrated_millis,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TableSchema) Reset() {
@@ -568,6 +570,13 @@ func (x *TableSchema) GetRequeuing() bool {
 func (x *TableSchema) GetAfter() []byte {
 	if x != nil {
 		return x.After
+	}
+	return nil
+}
+
+func (x *TableSchema) GetMigratedMillis() map[string]int64 {
+	if x != nil {
+		return x.MigratedMillis
 	}
 	return nil
 }
@@ -3263,7 +3272,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"generation\x18\r \x01(\x04R\n" +
 	"generation\x12#\n" +
 	"\rimplies_links\x18\x0e \x01(\bR\fimpliesLinks\x12'\n" +
-	"\x0frecovery_millis\x18\x0f \x01(\x03R\x0erecoveryMillis\"\xe9\x01\n" +
+	"\x0frecovery_millis\x18\x0f \x01(\x03R\x0erecoveryMillis\"\x88\x03\n" +
 	"\vTableSchema\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x18\n" +
 	"\abinding\x18\x02 \x01(\rR\abinding\x127\n" +
@@ -3272,7 +3281,11 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"migrations\x18\x04 \x03(\v2\x1b.entente.agent.v1.MigrationR\n" +
 	"migrations\x12\x1c\n" +
 	"\trequeuing\x18\x05 \x01(\bR\trequeuing\x12\x14\n" +
-	"\x05after\x18\x06 \x01(\fR\x05after\"g\n" +
+	"\x05after\x18\x06 \x01(\fR\x05after\x12Z\n" +
+	"\x0fmigrated_millis\x18\a \x03(\v21.entente.agent.v1.TableSchema.MigratedMillisEntryR\x0emigratedMillis\x1aA\n" +
+	"\x13MigratedMillisEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"g\n" +
 	"\vKnownColumn\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\tR\x05field\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\aR\x04type\x12\x14\n" +
@@ -3528,7 +3541,7 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_agent_v1_core_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(Migration_Phase)(0),       // 0: entente.agent.v1.Migration.Phase
 	(*Identity)(nil),           // 1: entente.agent.v1.Identity
@@ -3565,9 +3578,10 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*AttestationState)(nil),   // 32: entente.agent.v1.AttestationState
 	(*PartnerAttestation)(nil), // 33: entente.agent.v1.PartnerAttestation
 	(*LostOp)(nil),             // 34: entente.agent.v1.LostOp
-	(*Position)(nil),           // 35: entente.agent.v1.Position
-	(*OpID)(nil),               // 36: entente.agent.v1.OpID
-	(*Base)(nil),               // 37: entente.agent.v1.Base
+	nil,                        // 35: entente.agent.v1.TableSchema.MigratedMillisEntry
+	(*Position)(nil),           // 36: entente.agent.v1.Position
+	(*OpID)(nil),               // 37: entente.agent.v1.OpID
+	(*Base)(nil),               // 38: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	18, // 0: entente.agent.v1.SystemState.groups:type_name -> entente.agent.v1.RefusalGroup
@@ -3578,28 +3592,29 @@ var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	6,  // 5: entente.agent.v1.SystemState.restore:type_name -> entente.agent.v1.RestoreCheck
 	4,  // 6: entente.agent.v1.TableSchema.columns:type_name -> entente.agent.v1.KnownColumn
 	5,  // 7: entente.agent.v1.TableSchema.migrations:type_name -> entente.agent.v1.Migration
-	0,  // 8: entente.agent.v1.Migration.phase:type_name -> entente.agent.v1.Migration.Phase
-	35, // 9: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
-	7,  // 10: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
-	16, // 11: entente.agent.v1.Holds.open:type_name -> entente.agent.v1.Hold
-	15, // 12: entente.agent.v1.Holds.decisions:type_name -> entente.agent.v1.Decision
-	19, // 13: entente.agent.v1.Holds.search:type_name -> entente.agent.v1.CreateSearch
-	36, // 14: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
-	36, // 15: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
-	17, // 16: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	24, // 17: entente.agent.v1.Brake.guard:type_name -> entente.agent.v1.Guard
-	23, // 18: entente.agent.v1.Brake.spans:type_name -> entente.agent.v1.LossSpan
-	36, // 19: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	37, // 20: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	27, // 21: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	36, // 22: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	35, // 23: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	36, // 24: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	35, // 8: entente.agent.v1.TableSchema.migrated_millis:type_name -> entente.agent.v1.TableSchema.MigratedMillisEntry
+	0,  // 9: entente.agent.v1.Migration.phase:type_name -> entente.agent.v1.Migration.Phase
+	36, // 10: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
+	7,  // 11: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
+	16, // 12: entente.agent.v1.Holds.open:type_name -> entente.agent.v1.Hold
+	15, // 13: entente.agent.v1.Holds.decisions:type_name -> entente.agent.v1.Decision
+	19, // 14: entente.agent.v1.Holds.search:type_name -> entente.agent.v1.CreateSearch
+	37, // 15: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
+	37, // 16: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	17, // 17: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
+	24, // 18: entente.agent.v1.Brake.guard:type_name -> entente.agent.v1.Guard
+	23, // 19: entente.agent.v1.Brake.spans:type_name -> entente.agent.v1.LossSpan
+	37, // 20: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	38, // 21: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	27, // 22: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	37, // 23: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	36, // 24: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	37, // 25: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -3614,7 +3629,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
