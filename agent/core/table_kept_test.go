@@ -114,13 +114,13 @@ func TestRejectedMassEditKeepsEveryValue(t *testing.T) {
 
 func TestAnswerToAMigrationKeepsEveryValue(t *testing.T) {
 	t.Parallel()
-	w, first, second := newRatings(t, 0)
+	w, first, _ := newRatings(t, 0)
 	first.alterRating("bigint", 100)
 	w.settle()
 	first.answerMigration(model.CodeMigrationWaiting, model.ChooseTheirs)
 	first.wantKept("shipper", "100", "200", "300", "400")
 
-	w, first, second = newRatings(t, 0)
+	w, first, second := newRatings(t, 0)
 	first.alterRating("bigint", 100)
 	first.put("shipper id=1 rating=150")
 	w.settle()
