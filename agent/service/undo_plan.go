@@ -216,9 +216,9 @@ func (s *UndoService) migratedMillis(tx store.Tx, key crdt.Key) (millis int64, e
 		if err != nil {
 			return 0, err
 		}
-		for field, at := range state.GetSchema().GetMigratedMillis() {
-			if key.Field == crdt.FieldLifecycle || field == string(key.Field) {
-				millis = max(millis, at)
+		for _, m := range state.GetSchema().GetMigrated() {
+			if key.Field == crdt.FieldLifecycle || m.Field == string(key.Field) {
+				millis = max(millis, m.AtMillis)
 			}
 		}
 	}

@@ -97,8 +97,9 @@ func enter(t *txn.Txn, system string, m *model.Migration, phase agentv1.Migratio
 		}
 		replaced := replacesValues(m)
 		m.Phase, m.RoundMillis, m.Polled, m.Rewritten = phase, 0, false, 0
-		if replaced || replacesValues(m) {
-			plan.SetInMap(&s.MigratedMillis, m.Field, t.Now)
+		if replaced || replacesValues(m) { // an undo must not go back beyond this
+			s.Migrated = slices.DeleteFunc(s.Migrated, func(earlier *agentv1.Migrated) bool { return earlier.Field == m.Field })
+			s.Migrated = append(s.Migrated, &agentv1.Migrated{Field: m.Field, AtMillis: t.Now})
 		}
 		s.Requeuing, s.After = true, nil
 	})

@@ -84,7 +84,7 @@ func (x Migration_Phase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Migration_Phase.Descriptor instead.
 func (Migration_Phase) EnumDescriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4, 0}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5, 0}
 }
 
 // Identity is the agent-wide state.
@@ -489,17 +489,16 @@ func (x *SystemState) GetRecoveryMillis() int64 {
 
 // TableSchema has the column types that the agent knows, and the migrations that it has noticed; see package migration.
 type TableSchema struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Digest     string                 `protobuf:"bytes,1,opt,name=digest" json:"digest,omitempty"`    // connectors.Columns.Digest
-	Binding    uint32                 `protobuf:"varint,2,opt,name=binding" json:"binding,omitempty"` // revision of the binding with which the columns were found
-	Columns    []*KnownColumn         `protobuf:"bytes,3,rep,name=columns" json:"columns,omitempty"`
-	Migrations []*Migration           `protobuf:"bytes,4,rep,name=migrations" json:"migrations,omitempty"` // the latest of each field, also if it is done
-	Requeuing  bool                   `protobuf:"varint,5,opt,name=requeuing" json:"requeuing,omitempty"`  // the rows that wait for a migration are being queued
-	After      []byte                 `protobuf:"bytes,6,opt,name=after" json:"after,omitempty"`           // the hold after which that continues
-	// When the values of a migration last replaced the shared values, by field. The key "" stands for a migration of rows.
-	MigratedMillis map[string]int64 `protobuf:"bytes,7,rep,name=migrated_millis,json=migratedMillis" json:"migrated_millis,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Digest        string                 `protobuf:"bytes,1,opt,name=digest" json:"digest,omitempty"`    // connectors.Columns.Digest
+	Binding       uint32                 `protobuf:"varint,2,opt,name=binding" json:"binding,omitempty"` // revision of the binding with which the columns were found
+	Columns       []*KnownColumn         `protobuf:"bytes,3,rep,name=columns" json:"columns,omitempty"`
+	Migrations    []*Migration           `protobuf:"bytes,4,rep,name=migrations" json:"migrations,omitempty"` // the latest of each field, also if it is done
+	Requeuing     bool                   `protobuf:"varint,5,opt,name=requeuing" json:"requeuing,omitempty"`  // the rows that wait for a migration are being queued
+	After         []byte                 `protobuf:"bytes,6,opt,name=after" json:"after,omitempty"`           // the hold after which that continues
+	Migrated      []*Migrated            `protobuf:"bytes,7,rep,name=migrated" json:"migrated,omitempty"`     // one for each field
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TableSchema) Reset() {
@@ -574,11 +573,64 @@ func (x *TableSchema) GetAfter() []byte {
 	return nil
 }
 
-func (x *TableSchema) GetMigratedMillis() map[string]int64 {
+func (x *TableSchema) GetMigrated() []*Migrated {
 	if x != nil {
-		return x.MigratedMillis
+		return x.Migrated
 	}
 	return nil
+}
+
+// Migrated says when the values of a migration have last replaced the shared values.
+type Migrated struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Field         string                 `protobuf:"bytes,1,opt,name=field" json:"field,omitempty"` // empty for a migration of rows
+	AtMillis      int64                  `protobuf:"varint,2,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Migrated) Reset() {
+	*x = Migrated{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Migrated) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Migrated) ProtoMessage() {}
+
+func (x *Migrated) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Migrated.ProtoReflect.Descriptor instead.
+func (*Migrated) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Migrated) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *Migrated) GetAtMillis() int64 {
+	if x != nil {
+		return x.AtMillis
+	}
+	return 0
 }
 
 // KnownColumn is the type of the column of one field.
@@ -594,7 +646,7 @@ type KnownColumn struct {
 
 func (x *KnownColumn) Reset() {
 	*x = KnownColumn{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -606,7 +658,7 @@ func (x *KnownColumn) String() string {
 func (*KnownColumn) ProtoMessage() {}
 
 func (x *KnownColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -619,7 +671,7 @@ func (x *KnownColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownColumn.ProtoReflect.Descriptor instead.
 func (*KnownColumn) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{3}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *KnownColumn) GetField() string {
@@ -674,7 +726,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +738,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +751,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Migration) GetField() string {
@@ -828,7 +880,7 @@ type RestoreCheck struct {
 
 func (x *RestoreCheck) Reset() {
 	*x = RestoreCheck{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +892,7 @@ func (x *RestoreCheck) String() string {
 func (*RestoreCheck) ProtoMessage() {}
 
 func (x *RestoreCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +905,7 @@ func (x *RestoreCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreCheck.ProtoReflect.Descriptor instead.
 func (*RestoreCheck) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RestoreCheck) GetSinceMillis() int64 {
@@ -950,7 +1002,7 @@ type TablePosition struct {
 
 func (x *TablePosition) Reset() {
 	*x = TablePosition{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +1014,7 @@ func (x *TablePosition) String() string {
 func (*TablePosition) ProtoMessage() {}
 
 func (x *TablePosition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +1027,7 @@ func (x *TablePosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TablePosition.ProtoReflect.Descriptor instead.
 func (*TablePosition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TablePosition) GetPact() []byte {
@@ -1040,7 +1092,7 @@ type TableRecovery struct {
 
 func (x *TableRecovery) Reset() {
 	*x = TableRecovery{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1104,7 @@ func (x *TableRecovery) String() string {
 func (*TableRecovery) ProtoMessage() {}
 
 func (x *TableRecovery) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1117,7 @@ func (x *TableRecovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRecovery.ProtoReflect.Descriptor instead.
 func (*TableRecovery) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TableRecovery) GetGeneration() uint64 {
@@ -1113,7 +1165,7 @@ type ExistingRecords struct {
 
 func (x *ExistingRecords) Reset() {
 	*x = ExistingRecords{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1177,7 @@ func (x *ExistingRecords) String() string {
 func (*ExistingRecords) ProtoMessage() {}
 
 func (x *ExistingRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1190,7 @@ func (x *ExistingRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRecords.ProtoReflect.Descriptor instead.
 func (*ExistingRecords) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ExistingRecords) GetPhase() string {
@@ -1210,7 +1262,7 @@ type PastListing struct {
 
 func (x *PastListing) Reset() {
 	*x = PastListing{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1222,7 +1274,7 @@ func (x *PastListing) String() string {
 func (*PastListing) ProtoMessage() {}
 
 func (x *PastListing) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1235,7 +1287,7 @@ func (x *PastListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastListing.ProtoReflect.Descriptor instead.
 func (*PastListing) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PastListing) GetStartMillis() int64 {
@@ -1278,7 +1330,7 @@ type WorkState struct {
 
 func (x *WorkState) Reset() {
 	*x = WorkState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1342,7 @@ func (x *WorkState) String() string {
 func (*WorkState) ProtoMessage() {}
 
 func (x *WorkState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1355,7 @@ func (x *WorkState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkState.ProtoReflect.Descriptor instead.
 func (*WorkState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WorkState) GetDueMillis() int64 {
@@ -1387,7 +1439,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1399,7 +1451,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1412,7 +1464,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Tombstone) GetAtMillis() int64 {
@@ -1441,7 +1493,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1453,7 +1505,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1466,7 +1518,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Wait) GetSinceMillis() int64 {
@@ -1504,7 +1556,7 @@ type Holds struct {
 
 func (x *Holds) Reset() {
 	*x = Holds{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1516,7 +1568,7 @@ func (x *Holds) String() string {
 func (*Holds) ProtoMessage() {}
 
 func (x *Holds) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1529,7 +1581,7 @@ func (x *Holds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holds.ProtoReflect.Descriptor instead.
 func (*Holds) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Holds) GetOpen() []*Hold {
@@ -1585,7 +1637,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1597,7 +1649,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1610,7 +1662,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Decision) GetField() string {
@@ -1703,7 +1755,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +1767,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +1780,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Hold) GetField() string {
@@ -1867,7 +1919,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +1931,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1944,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Refusal) GetGroup() string {
@@ -1965,7 +2017,7 @@ type RefusalGroup struct {
 
 func (x *RefusalGroup) Reset() {
 	*x = RefusalGroup{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2029,7 @@ func (x *RefusalGroup) String() string {
 func (*RefusalGroup) ProtoMessage() {}
 
 func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2042,7 @@ func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalGroup.ProtoReflect.Descriptor instead.
 func (*RefusalGroup) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RefusalGroup) GetName() string {
@@ -2041,7 +2093,7 @@ type CreateSearch struct {
 
 func (x *CreateSearch) Reset() {
 	*x = CreateSearch{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2053,7 +2105,7 @@ func (x *CreateSearch) String() string {
 func (*CreateSearch) ProtoMessage() {}
 
 func (x *CreateSearch) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2066,7 +2118,7 @@ func (x *CreateSearch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSearch.ProtoReflect.Descriptor instead.
 func (*CreateSearch) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreateSearch) GetStage() uint32 {
@@ -2108,7 +2160,7 @@ type OpenConflict struct {
 
 func (x *OpenConflict) Reset() {
 	*x = OpenConflict{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2172,7 @@ func (x *OpenConflict) String() string {
 func (*OpenConflict) ProtoMessage() {}
 
 func (x *OpenConflict) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2185,7 @@ func (x *OpenConflict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenConflict.ProtoReflect.Descriptor instead.
 func (*OpenConflict) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *OpenConflict) GetLosingSite() string {
@@ -2160,7 +2212,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2224,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2237,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AlertCount) GetHolds() int64 {
@@ -2214,7 +2266,7 @@ type Brake struct {
 
 func (x *Brake) Reset() {
 	*x = Brake{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2226,7 +2278,7 @@ func (x *Brake) String() string {
 func (*Brake) ProtoMessage() {}
 
 func (x *Brake) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2239,7 +2291,7 @@ func (x *Brake) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Brake.ProtoReflect.Descriptor instead.
 func (*Brake) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Brake) GetEngaged() bool {
@@ -2317,7 +2369,7 @@ type LossSpan struct {
 
 func (x *LossSpan) Reset() {
 	*x = LossSpan{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2329,7 +2381,7 @@ func (x *LossSpan) String() string {
 func (*LossSpan) ProtoMessage() {}
 
 func (x *LossSpan) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2342,7 +2394,7 @@ func (x *LossSpan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LossSpan.ProtoReflect.Descriptor instead.
 func (*LossSpan) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LossSpan) GetStartMillis() int64 {
@@ -2378,7 +2430,7 @@ type Guard struct {
 
 func (x *Guard) Reset() {
 	*x = Guard{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2390,7 +2442,7 @@ func (x *Guard) String() string {
 func (*Guard) ProtoMessage() {}
 
 func (x *Guard) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2403,7 +2455,7 @@ func (x *Guard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guard.ProtoReflect.Descriptor instead.
 func (*Guard) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Guard) GetReading() bool {
@@ -2439,7 +2491,7 @@ type BackfillTimes struct {
 
 func (x *BackfillTimes) Reset() {
 	*x = BackfillTimes{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2451,7 +2503,7 @@ func (x *BackfillTimes) String() string {
 func (*BackfillTimes) ProtoMessage() {}
 
 func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2464,7 +2516,7 @@ func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillTimes.ProtoReflect.Descriptor instead.
 func (*BackfillTimes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *BackfillTimes) GetConnectedMillis() int64 {
@@ -2501,7 +2553,7 @@ type DefendedEdit struct {
 
 func (x *DefendedEdit) Reset() {
 	*x = DefendedEdit{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2513,7 +2565,7 @@ func (x *DefendedEdit) String() string {
 func (*DefendedEdit) ProtoMessage() {}
 
 func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2526,7 +2578,7 @@ func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefendedEdit.ProtoReflect.Descriptor instead.
 func (*DefendedEdit) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DefendedEdit) GetOp() *OpID {
@@ -2569,7 +2621,7 @@ type Ancestor struct {
 
 func (x *Ancestor) Reset() {
 	*x = Ancestor{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2633,7 @@ func (x *Ancestor) String() string {
 func (*Ancestor) ProtoMessage() {}
 
 func (x *Ancestor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2646,7 @@ func (x *Ancestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ancestor.ProtoReflect.Descriptor instead.
 func (*Ancestor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Ancestor) GetOp() *OpID {
@@ -2633,7 +2685,7 @@ type FileSum struct {
 
 func (x *FileSum) Reset() {
 	*x = FileSum{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2645,7 +2697,7 @@ func (x *FileSum) String() string {
 func (*FileSum) ProtoMessage() {}
 
 func (x *FileSum) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2658,7 +2710,7 @@ func (x *FileSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSum.ProtoReflect.Descriptor instead.
 func (*FileSum) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FileSum) GetSha256() []byte {
@@ -2709,7 +2761,7 @@ type Recheck struct {
 
 func (x *Recheck) Reset() {
 	*x = Recheck{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2773,7 @@ func (x *Recheck) String() string {
 func (*Recheck) ProtoMessage() {}
 
 func (x *Recheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2786,7 @@ func (x *Recheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recheck.ProtoReflect.Descriptor instead.
 func (*Recheck) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Recheck) GetLastMillis() int64 {
@@ -2780,7 +2832,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2792,7 +2844,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2805,7 +2857,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2868,7 +2920,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2880,7 +2932,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2893,7 +2945,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2970,7 +3022,7 @@ type AttestationState struct {
 
 func (x *AttestationState) Reset() {
 	*x = AttestationState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2982,7 +3034,7 @@ func (x *AttestationState) String() string {
 func (*AttestationState) ProtoMessage() {}
 
 func (x *AttestationState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2995,7 +3047,7 @@ func (x *AttestationState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttestationState.ProtoReflect.Descriptor instead.
 func (*AttestationState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AttestationState) GetDelivered() []uint64 {
@@ -3078,7 +3130,7 @@ type PartnerAttestation struct {
 
 func (x *PartnerAttestation) Reset() {
 	*x = PartnerAttestation{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3090,7 +3142,7 @@ func (x *PartnerAttestation) String() string {
 func (*PartnerAttestation) ProtoMessage() {}
 
 func (x *PartnerAttestation) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3103,7 +3155,7 @@ func (x *PartnerAttestation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerAttestation.ProtoReflect.Descriptor instead.
 func (*PartnerAttestation) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PartnerAttestation) GetMatchedMillis() int64 {
@@ -3173,7 +3225,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3185,7 +3237,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3198,7 +3250,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -3272,7 +3324,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"generation\x18\r \x01(\x04R\n" +
 	"generation\x12#\n" +
 	"\rimplies_links\x18\x0e \x01(\bR\fimpliesLinks\x12'\n" +
-	"\x0frecovery_millis\x18\x0f \x01(\x03R\x0erecoveryMillis\"\x88\x03\n" +
+	"\x0frecovery_millis\x18\x0f \x01(\x03R\x0erecoveryMillis\"\xa1\x02\n" +
 	"\vTableSchema\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x18\n" +
 	"\abinding\x18\x02 \x01(\rR\abinding\x127\n" +
@@ -3281,11 +3333,11 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"migrations\x18\x04 \x03(\v2\x1b.entente.agent.v1.MigrationR\n" +
 	"migrations\x12\x1c\n" +
 	"\trequeuing\x18\x05 \x01(\bR\trequeuing\x12\x14\n" +
-	"\x05after\x18\x06 \x01(\fR\x05after\x12Z\n" +
-	"\x0fmigrated_millis\x18\a \x03(\v21.entente.agent.v1.TableSchema.MigratedMillisEntryR\x0emigratedMillis\x1aA\n" +
-	"\x13MigratedMillisEntry\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"g\n" +
+	"\x05after\x18\x06 \x01(\fR\x05after\x126\n" +
+	"\bmigrated\x18\a \x03(\v2\x1a.entente.agent.v1.MigratedR\bmigrated\"=\n" +
+	"\bMigrated\x12\x14\n" +
+	"\x05field\x18\x01 \x01(\tR\x05field\x12\x1b\n" +
+	"\tat_millis\x18\x02 \x01(\x03R\batMillis\"g\n" +
 	"\vKnownColumn\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\tR\x05field\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\aR\x04type\x12\x14\n" +
@@ -3547,66 +3599,66 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),           // 1: entente.agent.v1.Identity
 	(*SystemState)(nil),        // 2: entente.agent.v1.SystemState
 	(*TableSchema)(nil),        // 3: entente.agent.v1.TableSchema
-	(*KnownColumn)(nil),        // 4: entente.agent.v1.KnownColumn
-	(*Migration)(nil),          // 5: entente.agent.v1.Migration
-	(*RestoreCheck)(nil),       // 6: entente.agent.v1.RestoreCheck
-	(*TablePosition)(nil),      // 7: entente.agent.v1.TablePosition
-	(*TableRecovery)(nil),      // 8: entente.agent.v1.TableRecovery
-	(*ExistingRecords)(nil),    // 9: entente.agent.v1.ExistingRecords
-	(*PastListing)(nil),        // 10: entente.agent.v1.PastListing
-	(*WorkState)(nil),          // 11: entente.agent.v1.WorkState
-	(*Tombstone)(nil),          // 12: entente.agent.v1.Tombstone
-	(*Wait)(nil),               // 13: entente.agent.v1.Wait
-	(*Holds)(nil),              // 14: entente.agent.v1.Holds
-	(*Decision)(nil),           // 15: entente.agent.v1.Decision
-	(*Hold)(nil),               // 16: entente.agent.v1.Hold
-	(*Refusal)(nil),            // 17: entente.agent.v1.Refusal
-	(*RefusalGroup)(nil),       // 18: entente.agent.v1.RefusalGroup
-	(*CreateSearch)(nil),       // 19: entente.agent.v1.CreateSearch
-	(*OpenConflict)(nil),       // 20: entente.agent.v1.OpenConflict
-	(*AlertCount)(nil),         // 21: entente.agent.v1.AlertCount
-	(*Brake)(nil),              // 22: entente.agent.v1.Brake
-	(*LossSpan)(nil),           // 23: entente.agent.v1.LossSpan
-	(*Guard)(nil),              // 24: entente.agent.v1.Guard
-	(*BackfillTimes)(nil),      // 25: entente.agent.v1.BackfillTimes
-	(*DefendedEdit)(nil),       // 26: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),           // 27: entente.agent.v1.Ancestor
-	(*FileSum)(nil),            // 28: entente.agent.v1.FileSum
-	(*Recheck)(nil),            // 29: entente.agent.v1.Recheck
-	(*Pause)(nil),              // 30: entente.agent.v1.Pause
-	(*SyncLoop)(nil),           // 31: entente.agent.v1.SyncLoop
-	(*AttestationState)(nil),   // 32: entente.agent.v1.AttestationState
-	(*PartnerAttestation)(nil), // 33: entente.agent.v1.PartnerAttestation
-	(*LostOp)(nil),             // 34: entente.agent.v1.LostOp
-	nil,                        // 35: entente.agent.v1.TableSchema.MigratedMillisEntry
+	(*Migrated)(nil),           // 4: entente.agent.v1.Migrated
+	(*KnownColumn)(nil),        // 5: entente.agent.v1.KnownColumn
+	(*Migration)(nil),          // 6: entente.agent.v1.Migration
+	(*RestoreCheck)(nil),       // 7: entente.agent.v1.RestoreCheck
+	(*TablePosition)(nil),      // 8: entente.agent.v1.TablePosition
+	(*TableRecovery)(nil),      // 9: entente.agent.v1.TableRecovery
+	(*ExistingRecords)(nil),    // 10: entente.agent.v1.ExistingRecords
+	(*PastListing)(nil),        // 11: entente.agent.v1.PastListing
+	(*WorkState)(nil),          // 12: entente.agent.v1.WorkState
+	(*Tombstone)(nil),          // 13: entente.agent.v1.Tombstone
+	(*Wait)(nil),               // 14: entente.agent.v1.Wait
+	(*Holds)(nil),              // 15: entente.agent.v1.Holds
+	(*Decision)(nil),           // 16: entente.agent.v1.Decision
+	(*Hold)(nil),               // 17: entente.agent.v1.Hold
+	(*Refusal)(nil),            // 18: entente.agent.v1.Refusal
+	(*RefusalGroup)(nil),       // 19: entente.agent.v1.RefusalGroup
+	(*CreateSearch)(nil),       // 20: entente.agent.v1.CreateSearch
+	(*OpenConflict)(nil),       // 21: entente.agent.v1.OpenConflict
+	(*AlertCount)(nil),         // 22: entente.agent.v1.AlertCount
+	(*Brake)(nil),              // 23: entente.agent.v1.Brake
+	(*LossSpan)(nil),           // 24: entente.agent.v1.LossSpan
+	(*Guard)(nil),              // 25: entente.agent.v1.Guard
+	(*BackfillTimes)(nil),      // 26: entente.agent.v1.BackfillTimes
+	(*DefendedEdit)(nil),       // 27: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),           // 28: entente.agent.v1.Ancestor
+	(*FileSum)(nil),            // 29: entente.agent.v1.FileSum
+	(*Recheck)(nil),            // 30: entente.agent.v1.Recheck
+	(*Pause)(nil),              // 31: entente.agent.v1.Pause
+	(*SyncLoop)(nil),           // 32: entente.agent.v1.SyncLoop
+	(*AttestationState)(nil),   // 33: entente.agent.v1.AttestationState
+	(*PartnerAttestation)(nil), // 34: entente.agent.v1.PartnerAttestation
+	(*LostOp)(nil),             // 35: entente.agent.v1.LostOp
 	(*Position)(nil),           // 36: entente.agent.v1.Position
 	(*OpID)(nil),               // 37: entente.agent.v1.OpID
 	(*Base)(nil),               // 38: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
-	18, // 0: entente.agent.v1.SystemState.groups:type_name -> entente.agent.v1.RefusalGroup
-	29, // 1: entente.agent.v1.SystemState.recheck:type_name -> entente.agent.v1.Recheck
-	10, // 2: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
-	9,  // 3: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
+	19, // 0: entente.agent.v1.SystemState.groups:type_name -> entente.agent.v1.RefusalGroup
+	30, // 1: entente.agent.v1.SystemState.recheck:type_name -> entente.agent.v1.Recheck
+	11, // 2: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
+	10, // 3: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
 	3,  // 4: entente.agent.v1.SystemState.schema:type_name -> entente.agent.v1.TableSchema
-	6,  // 5: entente.agent.v1.SystemState.restore:type_name -> entente.agent.v1.RestoreCheck
-	4,  // 6: entente.agent.v1.TableSchema.columns:type_name -> entente.agent.v1.KnownColumn
-	5,  // 7: entente.agent.v1.TableSchema.migrations:type_name -> entente.agent.v1.Migration
-	35, // 8: entente.agent.v1.TableSchema.migrated_millis:type_name -> entente.agent.v1.TableSchema.MigratedMillisEntry
+	7,  // 5: entente.agent.v1.SystemState.restore:type_name -> entente.agent.v1.RestoreCheck
+	5,  // 6: entente.agent.v1.TableSchema.columns:type_name -> entente.agent.v1.KnownColumn
+	6,  // 7: entente.agent.v1.TableSchema.migrations:type_name -> entente.agent.v1.Migration
+	4,  // 8: entente.agent.v1.TableSchema.migrated:type_name -> entente.agent.v1.Migrated
 	0,  // 9: entente.agent.v1.Migration.phase:type_name -> entente.agent.v1.Migration.Phase
 	36, // 10: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
-	7,  // 11: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
-	16, // 12: entente.agent.v1.Holds.open:type_name -> entente.agent.v1.Hold
-	15, // 13: entente.agent.v1.Holds.decisions:type_name -> entente.agent.v1.Decision
-	19, // 14: entente.agent.v1.Holds.search:type_name -> entente.agent.v1.CreateSearch
+	8,  // 11: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
+	17, // 12: entente.agent.v1.Holds.open:type_name -> entente.agent.v1.Hold
+	16, // 13: entente.agent.v1.Holds.decisions:type_name -> entente.agent.v1.Decision
+	20, // 14: entente.agent.v1.Holds.search:type_name -> entente.agent.v1.CreateSearch
 	37, // 15: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
 	37, // 16: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
-	17, // 17: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	24, // 18: entente.agent.v1.Brake.guard:type_name -> entente.agent.v1.Guard
-	23, // 19: entente.agent.v1.Brake.spans:type_name -> entente.agent.v1.LossSpan
+	18, // 17: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
+	25, // 18: entente.agent.v1.Brake.guard:type_name -> entente.agent.v1.Guard
+	24, // 19: entente.agent.v1.Brake.spans:type_name -> entente.agent.v1.LossSpan
 	37, // 20: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
 	38, // 21: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	27, // 22: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	28, // 22: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
 	37, // 23: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
 	36, // 24: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
 	37, // 25: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
