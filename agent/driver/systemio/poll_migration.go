@@ -26,7 +26,7 @@ const (
 func awaitAlter(ctx context.Context, l *Poller, p *progress, page *connectors.Page) error {
 	describer, ok := l.config.Connector.(connectors.Discoverer)
 	// Only the first page of a run of pages is checked. The others follow it with the same delay.
-	if !ok || l.config.Shadows == nil || p.more || len(page.Items) < minRewrittenRows {
+	if !ok || l.config.Shadows == nil || p.more || len(page.Items) < minRewrittenRows && !page.More {
 		return nil
 	}
 	i := slices.IndexFunc(page.Items, func(item connectors.Item) bool { return item.Record != nil && item.Record.Columns != nil })
@@ -54,7 +54,8 @@ func awaitAlter(ctx context.Context, l *Poller, p *progress, page *connectors.Pa
 
 // isColumnRewritten reports whether one column has changed in most rows of the table.
 func isColumnRewritten(ctx context.Context, l *Poller, p *progress, page *connectors.Page) (bool, error) {
-	if len(page.Items) < model.SampleSize {
+	// If the log goes on, even the rows of a small page may have the values of a later statement that has changed all rows.
+	if len(page.Items) < model.SampleSize && !page.More {
 		rows, err := l.config.Shadows.CountActive()
 		if err != nil || 2*len(page.Items) <= rows {
 			return false, err

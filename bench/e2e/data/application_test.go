@@ -184,6 +184,9 @@ func writeOnBothSides(t *testing.T, tables []*table, a, b *site) {
 	}
 	written := []contents{a.contents(tables, mixed), b.contents(tables, mixed)}
 	b.agent.Up()
+	if a.kind == sqlite || b.kind == sqlite {
+		decideUnknownOrders(tables, a, b)
+	}
 	awaitEqual(t, "writes on both sides", tables, a, b)
 	final := a.contents(tables, mixed)
 	for i, app := range apps {
@@ -196,4 +199,15 @@ func writeOnBothSides(t *testing.T, tables []*table, a, b *site) {
 	if got := countRows(tables, a); got != rows {
 		t.Errorf("each database has %d rows, want %d", got, rows)
 	}
+}
+
+// decideUnknownOrders keeps the current value of each conflict that asks, until the databases are equal. SQLite has no times, and a
+// trigger may change one row in both databases.
+func decideUnknownOrders(tables []*table, a, b *site) {
+	a.await("the cells that differ", "0", func() string {
+		for _, s := range agentsOf(a, b) {
+			_, _ = s.agent.Try("inbox", "resolve", "conflict.ask", "keep") // it fails while nothing asks
+		}
+		return fmt.Sprint(compare(tables, a, b).differing)
+	})
 }

@@ -24,7 +24,8 @@ func withStatements(at, other *site, args ...string) string {
 		if s := map[string]*site{at.name: at, other.name: other}[m[1]]; s.kind != sqlite {
 			s.administer(m[2])
 		}
-		if strings.Contains(m[2], "DROP COLUMN") || strings.Contains(m[2], "DROP TABLE") {
+		// The statements for SQLite create and drop a table of their own.
+		if s := strings.ReplaceAll(m[2], "DROP TABLE entente_trial;", ""); strings.Contains(s, "DROP COLUMN") || strings.Contains(s, "DROP TABLE") {
 			at.t.Errorf("the statements drop something:\n%s", m[2])
 		}
 	}
