@@ -212,6 +212,22 @@ func TestReplacedTable(t *testing.T) {
 	}
 }
 
+func TestApprovalOfAReloadDoesNotCoverTheNext(t *testing.T) {
+	t.Parallel()
+	for name, first := range map[string][]string{"a missing row": orders(1, 2), "a changed row": append(orders(1, 2), "order id=3 name=seed")} {
+		t.Run(name, func(t *testing.T) {
+			_, acme, globex := newTablePair(t, orders(1, 3)...)
+			acme.reload(first...)
+			acme.decide(model.BrakeRestored, false, "order")
+			wantSynced(acme, globex, first...)
+			if acme.reload(orders(1, 3)...); !acme.asks(model.BrakeRestored) {
+				t.Error("the second reload has not asked")
+			}
+			globex.wantRows(first...)
+		})
+	}
+}
+
 // The deleted row still has its rating in the old unit.
 func TestRejectionLeavesRowsDeletedBeforeAMigration(t *testing.T) {
 	t.Parallel()

@@ -41,7 +41,7 @@ func detectRestoredRow(p *RestoreInput) RestoreResult {
 	suspect := isComparing(p.Planner) || plan.IsOlderThanShadow(p.Context)
 	// The usual case: nothing suggests a restore, and no hold or approval remains from an earlier restore.
 	if !suspect && !slices.ContainsFunc(holds.Open, func(h *model.Hold) bool { return isRestored(h.Code) }) &&
-		!slices.ContainsFunc(holds.Decisions, func(d model.Decision) bool { return d.Kind == model.Approved && isRestored(d.Code) }) {
+		!slices.ContainsFunc(holds.Approvals, func(d model.Decision) bool { return isRestored(d.Code) }) {
 		return RestoreNone
 	}
 	row := restoredRow{RestoreInput: p, suspect: suspect, marked: suspect || plan.IsRowHeldAsMissed(p.Fields) || isRestoreApproved(p.Planner)}
