@@ -336,13 +336,18 @@ func (l *Poller) reportAbsent(ctx context.Context, checker connectors.AbsenceChe
 	l.reporting.Lock()
 	defer l.reporting.Unlock()
 	defer retry.Wake(l.guardNow) // the core may also doubt a few of the keys
-	if len(keys) >= model.MinMassLoss && l.config.Shadows.GuardsDeletes() {
+	if len(keys) > 0 && l.config.Shadows.GuardsDeletes() {
 		s, err := l.sample(ctx)
 		if err != nil {
 			return err
 		}
 		if s.MayShowMassLoss() { // otherwise a restore or another side's deletes may explain the keys
-			s.Absent = len(keys)
+			// A statement may have deleted far more rows during the wait.
+			absent, err := l.findAbsent(ctx, checker)
+			if err != nil {
+				return err
+			}
+			s.Absent = len(absent)
 		}
 		if err := l.reportSample(s); err != nil {
 			return err

@@ -3,6 +3,7 @@ package systemio_test
 import (
 	"context"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -75,6 +76,64 @@ func TestRowsVanishOnceTheReloadHasEnded(t *testing.T) {
 			}
 		})
 	}
+}
+
+// drainedTable has 100 linked keys. It lacks 5 of them at the start, and 80 after two seconds.
+type drainedTable struct {
+	reloadedTable
+	keys []connectors.Key
+}
+
+func (d drainedTable) gone() []connectors.Key {
+	if time.Since(d.start) < 2*time.Second {
+		return d.keys[:5]
+	}
+	return d.keys[:80]
+}
+
+func (d drainedTable) Absent(_ context.Context, keys []connectors.Key) ([]connectors.Key, error) {
+	return slices.DeleteFunc(slices.Clone(keys), func(key connectors.Key) bool { return !slices.Contains(d.gone(), key) }), nil
+}
+
+func (d drainedTable) ActiveKeys(after connectors.Key, _ int) ([]connectors.Key, error) {
+	return slices.DeleteFunc(slices.Clone(d.keys), func(key connectors.Key) bool { return key <= after }), nil
+}
+
+func (drainedTable) Read(_ context.Context, keys []connectors.Key, _ connectors.Selection) []connectors.ReadResult {
+	results := make([]connectors.ReadResult, len(keys))
+	for i, key := range keys {
+		results[i].Record.Key = key
+	}
+	return results
+}
+
+func (d drainedTable) SampleKeys() ([]connectors.Key, error) { return d.keys, nil }
+
+func (d drainedTable) Compare(keys []connectors.Key, _ []connectors.ReadResult) (model.Sample, error) {
+	return model.Sample{Size: len(keys), Missing: len(d.gone())}, nil
+}
+
+func TestRowsThatVanishDuringTheWaitAreCountedFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &fake{cursor: connectors.Cursor("old"), changes: func(string) (connectors.Page, error) { return page("new", false), nil }}
+		table := drainedTable{reloadedTable: reloadedTable{fake: d, start: time.Now()}}
+		for id := 100; id < 200; id++ {
+			table.keys = append(table.keys, connectors.Key(strconv.Itoa(id)))
+		}
+		watchDeletes(t, systemio.PollerConfig{System: "table", Connector: table, Shadows: table, Engine: d, Cursors: d, Now: time.Now}, 30*time.Second)
+		for _, e := range d.received() {
+			switch e := e.(type) {
+			case event.Vanished:
+				t.Fatalf("%d keys vanished before the core got a sample", len(e.Keys))
+			case event.Sampled:
+				if e.Sample.Absent != 80 {
+					t.Errorf("the sample counts %d absent rows, want 80", e.Sample.Absent)
+				}
+				return
+			}
+		}
+		t.Error("the core got no sample")
+	})
 }
 
 // countedTable has no linked rows, and counts the checks for absent ones.
