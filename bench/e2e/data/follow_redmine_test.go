@@ -65,7 +65,8 @@ func TestSyncFollowsAnUpgradeOfRedmine(t *testing.T) {
 	b.exec("UPDATE comments SET content = 'edited'")
 	out := follow(a, b, "--share", "*,users.twofa_scheme,users.twofa_totp_key", "--rename", "comments.comments=content")
 	wantText(t, out, "new column users.twofa_scheme", "dropped column trackers.is_in_chlog", "dropped table open_id_authentication_nonces")
-	wantNoText(t, out, "ADD COLUMN", "CREATE TABLE")
+	// Rails has rebuilt some tables without AUTOINCREMENT, and the statements that add it create a table of their own.
+	wantNoText(t, strings.ReplaceAll(out, "CREATE TABLE entente_trial", ""), "ADD COLUMN", "CREATE TABLE")
 	a.awaitRow("comments WHERE content = 'edited'")
 	b.awaitRow("trackers WHERE description = 'It is broken'")
 	awaitEqual(t, "upgrade", redmineTables(a), a, b)
