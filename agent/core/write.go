@@ -36,6 +36,13 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 		key := plan.RegisterKey(t.PactOf(system), in.Record, crdt.FieldLifecycle)
 		record.KeepLocals(t, system, key, in.Fields.Get(crdt.FieldLifecycle).Version.ID, shadow.ValuesOf(shadow.TupleFrom(e.Deleted)))
 	}
+	// A table's log often lists a row before its write has returned. If the read then waited, a row that is written every second
+	// would never leave the queue, and the checks that wait for all listed rows would never end.
+	if t.Config.Systems[system].Capabilities.Table && in.Kind == connectors.WriteUpdate {
+		if err := waits.EndPostponement(t, system, model.KeyItem(in.Key)); err != nil {
+			return err
+		}
+	}
 	if err := pipeline.WriteEnded(t, &e, in); err != nil {
 		return err
 	}

@@ -181,6 +181,20 @@ func Postpone(t *txn.Txn, system string, it model.Item, old WorkState) error {
 	return put(t, system, it, &old, &state)
 }
 
+// EndPostponement makes an item due now if [Postpone] or [EnqueueSoon] may have put it off.
+func EndPostponement(t *txn.Txn, system string, it model.Item) error {
+	old, queued, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	if !queued || old.Issued || old.Attempts > 0 || old.Reason != "" || old.DueMillis <= t.Now || old.DueMillis > t.Now+model.MinRetryDelay.Milliseconds() {
+		return nil
+	}
+	state := old
+	state.DueMillis = t.Now
+	return put(t, system, it, &old, &state)
+}
+
 // StartRead marks an item as issued and counts its call as in flight, until FinishRead. old is the
 // item's current state.
 func StartRead(t *txn.Txn, system string, it model.Item, old *WorkState) error {
