@@ -111,6 +111,16 @@ func TestTableAsksWhenItLosesOverHalfOfItsRows(t *testing.T) {
 	}
 }
 
+// A rejection brings back only those rows of other tables whose deletes the agent has read by then.
+func TestMassLossHasTheOtherTablesPolled(t *testing.T) {
+	t.Parallel()
+	_, acme, _ := newTablePair(t, orders(1, 30)...)
+	effects := acme.stepEffects(event.Sampled{NowMillis: acme.clock(), System: "order", Sample: model.Sample{Size: 30, Missing: 30, Absent: 30}})
+	if !slices.ContainsFunc(effects, func(e effect.Effect) bool { poll, _ := e.(effect.Poll); return poll.System == "line" }) {
+		t.Errorf("got the effects %+v, want a poll of the lines", effects)
+	}
+}
+
 func TestRejectionTakesBackTheSentDeletes(t *testing.T) {
 	t.Parallel()
 	w, acme, globex := newTablePair(t, orders(1, 151)...)

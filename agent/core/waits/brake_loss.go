@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -128,6 +129,10 @@ func thinSpans(spans []*agentv1.LossSpan) []*agentv1.LossSpan {
 func (l *losses) ask(t *txn.Txn, system string, sinceMillis int64) error {
 	l.AskedFromMillis = min(cmp.Or(l.AskedFromMillis, sinceMillis), sinceMillis)
 	if !l.asking {
+		// The same accident may have hit related tables. A rejection takes their deletes back only if they have been read.
+		for _, other := range t.SystemsOf(t.BindingOf(system).Pact()) {
+			t.AddEffect(effect.Poll{System: other})
+		}
 		return engage(t, system, model.BrakeDeleteOut, l.Brake, &agentv1.Guard{Reading: true})
 	}
 	if !l.Engaged {

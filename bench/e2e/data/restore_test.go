@@ -323,6 +323,7 @@ func TestEmptiedTablesAreFilledFromThePartner(t *testing.T) {
 		before := b.contents(tables, false)
 		a.exec(`DELETE FROM posts; DELETE FROM authors`)
 		a.awaitBrakes("post delete_out 20")
+		b.awaitItem("the authors' deletes", func(item *adminv1.InboxItem) bool { return item.Code == "record.referenced" })
 		a.entente("inbox", "resolve", "brake.delete_out", "reject")
 		awaitEqual(t, "discard", tables, a, b)
 		b.wantContents("discard", tables, before)
