@@ -56,6 +56,32 @@ func wantNewerWon(older, newer *database, row string) {
 	}
 }
 
+// MySQL's log dates a delete with the start of its statement, in whole seconds.
+func TestDeleteIsLaterThanTheEditsThatItHasSeen(t *testing.T) {
+	t.Parallel()
+	for _, editedAgain := range []bool{false, true} {
+		w, acme, globex := newProducts(t, 1, true, true)
+		touch := func() {
+			r := globex.tables["product"].rows["1"]
+			r.Updated = time.UnixMilli(globex.clock())
+			globex.tables["product"].store(r, nil)
+		}
+		acme.tables["product"].deletedAt = time.UnixMilli(acme.clock())
+		w.now += 500
+		touch()
+		globex.update("price", 2)
+		w.settle()
+		if editedAgain { // in a column that does not sync
+			touch()
+		}
+		acme.remove("product", "1")
+		w.settle()
+		if kept := len(globex.tables["product"].rows) > 0; kept != editedAgain {
+			t.Errorf("edited again: %t, kept: %t; holds: %+v", editedAgain, kept, globex.allHolds())
+		}
+	}
+}
+
 func TestTheLogDatesEachColumn(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {

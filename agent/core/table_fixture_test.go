@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
@@ -85,6 +86,8 @@ type sqlTable struct {
 	changes  []connectors.Key
 	revision int
 	columns  *connectors.Columns // nil unless a test is about their types
+	// deletedAt is the time of each tombstone.
+	deletedAt time.Time
 }
 
 // newDatabases returns two sites that bind the given types. Each of settings is added to the bindings of one site.
@@ -172,7 +175,7 @@ func (c *sqlTable) List(_ context.Context, cursor connectors.Cursor, limit int) 
 	from, _ := strconv.Atoi(string(cursor))
 	to := min(from+limit, len(c.changes))
 	for _, key := range c.changes[from:to] {
-		item := connectors.Item{Key: key, Deleted: &connectors.Tombstone{}}
+		item := connectors.Item{Key: key, Deleted: &connectors.Tombstone{At: c.deletedAt}}
 		if r, ok := c.rows[key]; ok {
 			item = connectors.Item{Key: key, Revision: r.Revision, Record: &r}
 		}

@@ -157,7 +157,12 @@ func changedSinceDelete(p *plan.Planner, life *crdt.Register) bool {
 	for _, f := range p.Shadow.Fields.All() {
 		own = max(own, f.WroteMillis)
 	}
-	return ChangedSince(p, own, life.Op.Stamp)
+	// The delete's author has seen the present values, so the delete is later than they are, even if its time is rounded down.
+	stamp := life.Op.Stamp
+	for _, f := range p.Sys.Binding.Fields() {
+		stamp = max(stamp, p.Desired(p.Key(f)).Op.Stamp)
+	}
+	return ChangedSince(p, own, stamp)
 }
 
 // ChangedSince reports whether p.Rec was last updated after stamp, and also after the agent's own last comment and last write of a
