@@ -21,7 +21,7 @@ type comment struct {
 	// wantElsewhere the one expected in all others. Empty means that the comment must be absent.
 	wantAtOrigin, wantElsewhere string
 	// maybeLost is set if the comment disappeared and the agent cannot know that it was deleted.
-	// The text in the pact is then expected everywhere.
+	// The text in the pact is then expected everywhere, except in its own system after a lost store.
 	maybeLost bool
 	// keyLost is set while the agent may not know which local comment this is: from a move of the
 	// record or a replacement of the agent's store until the next drain.
@@ -169,10 +169,23 @@ func (f *finalState) expectedTexts(c *comment) (atOrigin, elsewhere string) {
 	switch {
 	case braked && c.wantElsewhere == "": // the delete brake holds the withdrawal, so the published text stays
 		return c.wantAtOrigin, published
+	case c.maybeLost && published != "" && f.isUnshared(c.place.system, child): // a new store has not found the original, and adds no copy of it
+		return c.wantAtOrigin, published
 	case c.maybeLost && (published != "" || child.IsZero() || len(c.markers) > 1): // but the pact may withdraw an unedited comment only if its user deleted it
 		return published, published
 	}
 	return c.wantAtOrigin, c.wantElsewhere
+}
+
+// isUnshared reports whether sys has told the other systems that it no longer has the original of the child record id.
+func (f *finalState) isUnshared(sys *system, id crdt.RecordID) bool {
+	for key, r := range f.registers {
+		if key.Record == id && key.Field == crdt.UnsharedField(sys.agent.site(), sys.name) {
+			v, _ := f.open(r.Op)
+			return v.AsBool()
+		}
+	}
+	return false
 }
 
 // isWithdrawn reports whether the child record id is a comment that its author in sys deleted or
