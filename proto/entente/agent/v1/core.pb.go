@@ -26,6 +26,7 @@ const (
 type Migration_Phase int32
 
 const (
+	// buf:lint:ignore ENUM_ZERO_VALUE_SUFFIX
 	Migration_PHASE_DONE      Migration_Phase = 0
 	Migration_PHASE_CHECKING  Migration_Phase = 1 // the changed rows are counted, in rounds
 	Migration_PHASE_WAITING   Migration_Phase = 2 // the other databases have yet to migrate, or to send their values

@@ -3033,8 +3033,12 @@ func (x *Undo) GetChanges() uint64 {
 
 // UndoItem is a record that the selection of an Undo may name.
 type UndoItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Record        []byte                 `protobuf:"bytes,1,opt,name=record" json:"record,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Record []byte                 `protobuf:"bytes,1,opt,name=record" json:"record,omitempty"`
+	// Only version 0.3 wrote these, with an item for each reverted field.
+	Field         string `protobuf:"bytes,2,opt,name=field" json:"field,omitempty"`
+	Reverted      *OpID  `protobuf:"bytes,3,opt,name=reverted" json:"reverted,omitempty"`
+	Op            *OpID  `protobuf:"bytes,4,opt,name=op" json:"op,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3072,6 +3076,27 @@ func (*UndoItem) Descriptor() ([]byte, []int) {
 func (x *UndoItem) GetRecord() []byte {
 	if x != nil {
 		return x.Record
+	}
+	return nil
+}
+
+func (x *UndoItem) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *UndoItem) GetReverted() *OpID {
+	if x != nil {
+		return x.Reverted
+	}
+	return nil
+}
+
+func (x *UndoItem) GetOp() *OpID {
+	if x != nil {
+		return x.Op
 	}
 	return nil
 }
@@ -3464,9 +3489,12 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\bfirst_op\x18\b \x01(\v2\x16.entente.agent.v1.OpIDR\afirstOp\x12\x19\n" +
 	"\blast_seq\x18\t \x01(\x04R\alastSeq\x12\x18\n" +
 	"\achanges\x18\n" +
-	" \x01(\x04R\achanges\"(\n" +
+	" \x01(\x04R\achanges\"\x94\x01\n" +
 	"\bUndoItem\x12\x16\n" +
-	"\x06record\x18\x01 \x01(\fR\x06recordJ\x04\b\x02\x10\x05BGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\x06record\x18\x01 \x01(\fR\x06record\x12\x14\n" +
+	"\x05field\x18\x02 \x01(\tR\x05field\x122\n" +
+	"\breverted\x18\x03 \x01(\v2\x16.entente.agent.v1.OpIDR\breverted\x12&\n" +
+	"\x02op\x18\x04 \x01(\v2\x16.entente.agent.v1.OpIDR\x02opBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_agent_v1_store_proto_rawDescOnce sync.Once
@@ -3560,13 +3588,15 @@ var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	20, // 26: entente.agent.v1.BoundSystem.source:type_name -> entente.agent.v1.OriginSource
 	40, // 27: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
 	44, // 28: entente.agent.v1.Undo.first_op:type_name -> entente.agent.v1.OpID
-	44, // 29: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
-	46, // 30: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	44, // 29: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	44, // 30: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	44, // 31: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
+	46, // 32: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
