@@ -189,6 +189,16 @@ func (db *database) reload(rows ...string) {
 	db.w.drain()
 }
 
+func TestComparisonDoesNotWaitForAKeyWithoutARow(t *testing.T) {
+	t.Parallel()
+	_, acme, _ := newTablePair(t, orders(1, 3)...)
+	acme.step(event.Listed{NowMillis: acme.clock(), System: "order", Items: []connectors.Item{{Key: "9"}}, Next: connectors.Cursor(acme.cursorOf("order"))})
+	acme.reload(orders(1, 2)...)
+	if !acme.asks(model.BrakeRestored) {
+		t.Errorf("the comparison has not ended; the holds are %+v", acme.allHolds())
+	}
+}
+
 func TestReplacedTable(t *testing.T) {
 	t.Parallel()
 	before, seeds := orders(1, 3), []string{"order id=1 name=tea", "order id=2 name=seed", "order id=4 name=tea", "order id=5 name=seed"}

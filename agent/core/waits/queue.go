@@ -385,8 +385,12 @@ func HasUnreadUnlinked(t *txn.Txn, system string) (found bool, err error) {
 		return err == nil, err
 	}
 	return hasKeyItem(t, system, func(key connectors.Key) (bool, error) {
-		_, linked, err := t.RecordByKey(system, key)
-		return !linked, err
+		if _, linked, err := t.RecordByKey(system, key); err != nil || linked {
+			return false, err
+		}
+		// A table has no lag, so a key that its read has missed has no row. If a row gets that key, the listing ends the backoff.
+		state, _, err := LoadWork(t, system, model.KeyItem(key))
+		return !state.Missing || !t.Config.Systems[system].Capabilities.Table, err
 	})
 }
 
