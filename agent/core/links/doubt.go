@@ -32,6 +32,21 @@ func DoubtLinks(t *txn.Txn, system string, sinceMillis int64) error {
 	return nil
 }
 
+// RefersToReplaced reports whether the references of a system name another table that was truncated or replaced, and whose rows are
+// still being compared. The system's creates must wait, because a link of that table may have a key that is about to name another row.
+func RefersToReplaced(t *txn.Txn, system string) (bool, error) {
+	targets := t.Config.Systems[system].Targets
+	for _, record := range lists.SortedKeys(targets) {
+		if target := targets[record]; target != system && t.Config.Systems[target].Capabilities.Table {
+			st, err := waits.LoadSystemState(t.Tx, target)
+			if err != nil || st.Restore.GetReplaced() && !st.Restore.Compared {
+				return err == nil, err
+			}
+		}
+	}
+	return false, nil
+}
+
 // awaitDoubted returns the wait for the end of the doubt about the table of k, or nil if there is none.
 func awaitDoubted(t *txn.Txn, k plan.ForeignKey) (*plan.Dependency, error) {
 	if st, err := waits.LoadSystemState(t.Tx, k.System); err != nil || st.DoubtedMillis == 0 {

@@ -108,12 +108,12 @@ func (l *Poller) endRestoreCheck(ctx context.Context, beganMillis int64) error {
 	if checking, err := l.config.Shadows.IsCheckingRestore(); err != nil || !checking && l.positions.since.Load() == nil {
 		return err
 	}
-	if retry.Sleep(ctx, restoreCheckPause); l.relist.Load() || l.relisting.Load() {
-		retry.Wake(l.checkNow)
-		return nil
-	}
+	retry.Sleep(ctx, restoreCheckPause)
 	l.PollNow()
 	retry.Wake(l.checkNow)
+	if l.relist.Load() || l.relisting.Load() {
+		return nil
+	}
 	return l.config.Engine.StepAll(func(now int64) event.Event {
 		return event.RestoreChecked{NowMillis: now, System: l.config.System, BeganMillis: beganMillis}
 	})
