@@ -236,11 +236,6 @@ func startWorkItem(t *txn.Txn, system string, it model.Item) error {
 		return waits.Unpark(t, system, it, state)
 	}
 	if it.Kind == model.ItemRecord {
-		if replaced, err := links.RefersToReplaced(t, system); err != nil {
-			return err
-		} else if replaced {
-			return waits.Postpone(t, system, it, state)
-		}
 		if err := waits.RemoveWork(t, system, it, state); err != nil {
 			return err
 		}

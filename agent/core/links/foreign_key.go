@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // This file makes a row wait for the targets of its foreign keys, as an order waits for its customer. [NewTarget] finds the
@@ -58,15 +59,21 @@ func isLinked(t *txn.Txn, g target) (linked bool, owner crdt.RecordID, err error
 	return false, owner, nil
 }
 
+// isNewValue reports whether the local row in rc is unlinked, or its field f was edited. A field that the shadow lacks was not edited.
+func isNewValue(rc *plan.Context, f crdt.Field) bool {
+	if rc.Shadow == nil {
+		return true
+	}
+	was := rc.Shadow.Field(f).Observed
+	return was != "" && !was.Matches(rc.Rec.Fields, rc.Locals(f))
+}
+
 // newTargets returns the targets of the foreign keys of the local row in rc, other than the row itself. For a linked row, it
 // returns only the targets of the foreign keys that were edited.
 func newTargets(t *txn.Txn, rc *plan.Context) (all []target) {
 	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
-		if rc.Shadow != nil {
-			// Skip a field that the shadow lacks, or whose value is still the shadow's.
-			if was := rc.Shadow.Field(k.Field.Name).Observed; was == "" || was.Matches(rc.Rec.Fields, rc.Locals(k.Field.Name)) {
-				continue
-			}
+		if !isNewValue(rc, k.Field.Name) {
+			continue
 		}
 		natural, ok := k.LocalTarget(&t.Env, rc.System, rc.Rec.Fields)
 		if !ok {
@@ -272,10 +279,14 @@ func NewTarget(t *txn.Txn, rc *plan.Context, old *model.Hold, existing bool) (*p
 		// The row already waits, and keeps its time. Otherwise every read would ask for a still newer listing.
 		since = old.SinceMillis
 	}
+	edited := lists.Filter(pointersOf(t, rc.System), func(k pointer) bool {
+		v, ok := model.PactValue(t.BindingOf(rc.System), k.field.Name, rc.Rec.Fields)
+		return ok && !v.IsNull() && isNewValue(rc, k.field.Name)
+	})
+	if d, err := awaitFirstDoubted(t, edited); err != nil || d != nil {
+		return d, err
+	}
 	for _, g := range newTargets(t, rc) {
-		if d, err := awaitDoubted(t, g.ForeignKey); err != nil || d != nil {
-			return d, err
-		}
 		waiting, brief, err := awaitLocalTarget(t, rc, g, since)
 		if err != nil {
 			return nil, err
@@ -323,10 +334,10 @@ func (b *blocker) dependency(k plan.ForeignKey) *plan.Dependency {
 //
 // If onlyDisputed is set, it returns only a disputed target, whose key names another row at the site that set the foreign key.
 func MissingKeyTarget(t *txn.Txn, rc *plan.Context, id crdt.RecordID, onlyDisputed bool) (*plan.Dependency, error) {
+	if d, err := awaitFirstDoubted(t, pointersOf(t, rc.System)); err != nil || d != nil {
+		return d, err
+	}
 	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
-		if d, err := awaitDoubted(t, k); err != nil || d != nil {
-			return d, err
-		}
 		b, err := findBlocker(t, rc.System, id, k)
 		if err != nil {
 			return nil, err
@@ -345,28 +356,33 @@ func MissingKeyTarget(t *txn.Txn, rc *plan.Context, id crdt.RecordID, onlyDisput
 	return nil, nil
 }
 
-// OutdatedKeyTargets returns the targets that keep new values of foreign keys from being written to the linked row in rc.
+// OutdatedKeyTargets returns the targets that keep new values of foreign keys and references from being written to the linked row
+// in rc.
 func OutdatedKeyTargets(t *txn.Txn, rc *plan.Context) (all map[crdt.Field]*plan.Dependency, err error) {
 	all = map[crdt.Field]*plan.Dependency{}
-	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
-		want, err := txn.DesiredID(t, rc.Key(k.Field.Name))
+	for _, k := range pointersOf(t, rc.System) {
+		want, err := txn.DesiredID(t, rc.Key(k.field.Name))
 		if err != nil {
 			return nil, err
 		}
-		// The row already has the pact's version of this foreign key.
-		if want == rc.Shadow.Field(k.Field.Name).Version.ID {
+		// The row already has the pact's version of this field.
+		if want == rc.Shadow.Field(k.field.Name).Version.ID {
 			continue
 		}
 		if d, err := awaitDoubted(t, k); err != nil {
 			return nil, err
 		} else if d != nil {
-			all[k.Field.Name] = d
+			all[k.field.Name] = d
 			continue
 		}
-		if b, err := findBlocker(t, rc.System, rc.Shadow.ID, k); err != nil {
+		if !k.field.IsForeignKey() {
+			continue
+		}
+		key := plan.ForeignKey{Field: k.field, System: k.system}
+		if b, err := findBlocker(t, rc.System, rc.Shadow.ID, key); err != nil {
 			return nil, err
 		} else if b != nil {
-			all[k.Field.Name] = b.dependency(k)
+			all[k.field.Name] = b.dependency(key)
 		}
 	}
 	return all, nil

@@ -266,7 +266,7 @@ func loadLocalDeletion(r *run) (d plan.LocalDeletion) {
 // loadNewTarget returns the target of a new foreign key that the row must wait for, or nil; see [links.NewTarget]. id is the ID
 // under which the row has its holds. existing is true if the row is older than the sync.
 func loadNewTarget(r *run, id crdt.RecordID, existing bool) *plan.Dependency {
-	if len(r.Sys.KeyTargets) == 0 || r.DryRun { // a dry run has only this record
+	if r.DryRun || !links.HasPointers(r.t, r.System) { // a dry run has only this record
 		return nil
 	}
 	h, _ := r.Hold(id, "")
@@ -307,8 +307,7 @@ func loadReferrers(r *run) plan.Referrers {
 func loadWrite(r *run, confirmed *stages.Confirmed, captured *stages.Captured, writable bool) *stages.WriteInput {
 	in := &stages.WriteInput{Planners: r.beginStage(confirmed), Confirmed: confirmed, Captured: captured, Writable: writable}
 	loadLink(r)
-	// KeyTargets is set for a table with foreign keys, whose write may have to wait for their targets.
-	if loadContent(r, in.Planners); writable && len(r.Sys.KeyTargets) > 0 && !r.Shadow.IsFollower() {
+	if loadContent(r, in.Planners); writable && links.HasPointers(r.t, r.System) && !r.Shadow.IsFollower() {
 		in.ForeignKeys = get(links.OutdatedKeyTargets(r.t, r.Context))(r)
 	}
 	loadRestored(r, in.Fields)

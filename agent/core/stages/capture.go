@@ -108,9 +108,11 @@ func captureWithdrawals(p *Planners) {
 // for its new customer. If d is nil, awaitNewTarget closes that hold. It reports whether the row waits: an unlinked row is then
 // not shared, and a linked row sends no changes. id is the ID under which the row has its holds.
 func awaitNewTarget(p *plan.Planner, id crdt.RecordID, d *plan.Dependency) bool {
+	// The hold of an unlinked row may also be the wait for the target of a reference, which is closed when the row is shared.
+	ownsHold := len(p.Sys.KeyTargets) > 0 || p.Sys.Capabilities.Table && p.Shadow != nil
 	if d != nil {
 		p.AwaitDependency(p.LocalHold(id, model.CodeRefWaiting, "not sent yet: field "+string(d.Field)+" refers to "), d)
-	} else if len(p.Sys.KeyTargets) > 0 && !p.DryRun {
+	} else if ownsHold && !p.DryRun {
 		p.CloseHoldWithCode(id, model.CodeRefWaiting)
 	}
 	return d != nil
