@@ -225,3 +225,16 @@ func (b Checks) checkReceiving(caps connectors.Capabilities) (findings []Finding
 	}
 	return findings
 }
+
+// HiddenFilesNotice returns a remark for the setup if the files of received comments stay behind, and otherwise "".
+func (b *Binding) HiddenFilesNotice(caps connectors.Capabilities) string {
+	comments := lists.FindBy(b.collections, mapping.CollectionRule.Collection, connectors.Comments)
+	files := lists.FindBy(b.collections, mapping.CollectionRule.Collection, connectors.Attachments)
+	c := caps.Collections[connectors.Attachments]
+	if files.Name == "" || !files.Receives() || files.ReceivesInPublic() || !c.Add || c.Internal ||
+		comments.Name == "" || !comments.Receives() || !comments.ForSystem(caps, "").Hides() {
+		return ""
+	}
+	return "the files of the other side's comments do not arrive, because those comments become internal notes, and this system would show " +
+		"their files to a ticket's requester"
+}

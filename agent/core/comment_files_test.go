@@ -70,6 +70,25 @@ func TestCommentArrivesWithItsFiles(t *testing.T) {
 	acme.wantWrites(connectors.WriteAddEntry, 0)
 }
 
+func TestFileIsNoMoreVisibleThanItsComment(t *testing.T) {
+	t.Parallel()
+	caps := memory.All()
+	caps.Audience = connectors.AudienceCustomer // so received comments are internal
+	caps.EditCollections(func(name connectors.Collection, c *connectors.CollectionCapabilities) bool {
+		c.Internal = name == connectors.Comments
+		return true
+	})
+	for options, want := range map[string][]string{"": {"log"}, ", receive_as: public": {"log", "alone debug"}} {
+		w, acme, globex, a, b := newFileWorld(t, caps, options)
+		globex.show("dev", b, "log", globex.drop(b, "debug"))
+		w.runUntilIdle()
+		acme.wantThread(a, want...)
+		if h := acme.holds()[""]; options == "" && (h.Code != model.CodeFileOfInternal || !h.IsIntended()) {
+			t.Errorf("got the hold %+v", h)
+		}
+	}
+}
+
 func TestFilesBeyondTheLimitOfACommentGoFirst(t *testing.T) {
 	t.Parallel()
 	for limit, want := range [][]string{{"both", "alone x y"}, {"both x", "alone y"}} {

@@ -71,6 +71,9 @@ func (g *generated) describeEffects(ctx context.Context, s *Source, p *pact.Pact
 				g.Notes = append(g.Notes, notice)
 			}
 		}
+		if notice := one.HiddenFilesNotice(caps[i]); notice != "" {
+			g.Notes = append(g.Notes, notice)
+		}
 		g.Notes = append(g.Notes, matchCautions(one, p.ViewFor(one.Record()), s.Site)...)
 	}
 	g.sends = describeAllSends(compiled, s.opts.Match, p, s.Site, caps)

@@ -147,6 +147,9 @@ func (s sampler) sample(ctx context.Context, pairs formerPairs, out *adminv1.Set
 			resp.Warnings = append(resp.Warnings, "Before you share the "+string(rule.Name)+" of "+out.System+": "+notice+".")
 		}
 	}
+	if notice := b.HiddenFilesNotice(object.Capabilities()); notice != "" {
+		resp.Warnings = append(resp.Warnings, "In "+out.System+", "+notice+".")
+	}
 	b, findings := fit(b, object, system.schema)
 	out.Warnings = lists.Map(yamlfile.Errors(findings), describeFinding)
 	sample, err := s.list(ctx, system)

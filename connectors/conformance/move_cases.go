@@ -67,10 +67,17 @@ func testMerged(c *check) {
 	after := c.read(survivor)
 	for name, entries := range after.Children {
 		for _, e := range entries {
+			if e.MergedFrom == connectors.UnknownRecord {
+				continue // the agent asks about it
+			}
 			if !slices.ContainsFunc(before[e.MergedFrom].Children[name], func(old connectors.Entry) bool { return old.Key == e.Key }) {
 				c.errorf("%s: the entry %s has MergedFrom %q, but that record did not have its key", name, e.Key, e.MergedFrom)
 			}
 		}
+	}
+	c.must("Users.Comment", users.Comment(c.ctx, survivor, "after the merge", false))
+	if later := c.read(survivor).Children[connectors.Comments]; len(later) > 0 && later[len(later)-1].MergedFrom != "" {
+		c.errorf("a comment that was written after the merge has MergedFrom")
 	}
 	for _, change := range after.History {
 		if change.Field == c.Fields.Text && !slices.ContainsFunc(before[""].History, func(old connectors.Change) bool { return old.ID == change.ID }) {

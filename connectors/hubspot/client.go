@@ -50,6 +50,18 @@ func (r row) mergedKeys() (keys []connectors.Key) {
 	return keys
 }
 
+// mergeTime returns when another record was last merged into r, or zero. Without a history, that may have been its last change.
+func (r row) mergeTime() time.Time {
+	versions := r.PropertiesWithHistory[propertyMerged] // the newest is first
+	switch {
+	case len(r.mergedKeys()) == 0:
+		return time.Time{}
+	case len(versions) == 0:
+		return r.UpdatedAt
+	}
+	return versions[0].Timestamp
+}
+
 // version is one value in the history of a property.
 type version struct {
 	Value, SourceType, SourceID string

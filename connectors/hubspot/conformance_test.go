@@ -103,7 +103,6 @@ func TestConformance(t *testing.T) {
 				}
 				d.ListingDelay = time.Millisecond // MaxStaleness covers the simulator's lag
 				d.Except = map[string]string{
-					"merged":              "HubSpot does not report which ticket a note was on before a merge",
 					"entry-change-listed": "editing a note does not update its ticket; see UnlistedEntryChanges",
 				}
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/merges"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -67,6 +68,11 @@ func (o *object) read(ctx context.Context, keys []connectors.Key, sel connectors
 	if err := o.readNotes(ctx, m, found, sel); err != nil {
 		return nil, err
 	}
+	for _, r := range rows {
+		if rec := found[r.key()]; rec != nil {
+			merges.MarkUntil(rec, r.mergeTime())
+		}
+	}
 	deleted, err := o.readRows(ctx, missing, nil, true)
 	if err != nil {
 		return nil, err
@@ -99,6 +105,9 @@ func (o *object) readRows(ctx context.Context, keys []connectors.Key, properties
 		all = append(all, o.pipeline)
 	}
 	slices.Sort(all)
+	if o.name == typeTicket && !slices.Contains(properties, propertyMerged) {
+		properties = append(slices.Clip(properties), propertyMerged) // see row.mergeTime
+	}
 	return fetchBatch[row](ctx, o.connection, httpx.SafePost("read "+o.plural, objectsPath+o.plural+"/batch/read",
 		body{"inputs": inputs(ids), "properties": slices.Compact(all), "propertiesWithHistory": append([]string{}, properties...)}).
 		WithQuery(url.Values{"archived": {strconv.FormatBool(archived)}}))

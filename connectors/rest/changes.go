@@ -125,9 +125,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 		if err != nil {
 			return nil, p, err
 		}
-		o.memory.mu.Lock()
-		o.memory.polled = new(p.Since)
-		o.memory.mu.Unlock()
+		o.merges.Polling(p.Since)
 		var items []connectors.Item
 		for _, r := range page.rows {
 			key, changed, err := o.observe(ctx, r, &p)
@@ -137,7 +135,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 			if !changed {
 				continue
 			}
-			if err := o.updateArrivals(key, func(*arrivals) {}); err != nil { // stores Unchanged until the next read
+			if err := o.merges.Listed(key, ""); err != nil {
 				return nil, p, err
 			}
 			items = append(items, o.item(ctx, key, r, l, q))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/merges"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/rest/template"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -180,37 +180,27 @@ func (o *object) readCommentsAndDrafts(ctx context.Context, key connectors.Key, 
 // markMerged sets MergedFrom in the comments of a record that was created at a time, which is zero if unknown.
 func (o *object) markMerged(key connectors.Key, created time.Time, entries []comment) error {
 	var p picker
-	mark := func(e *comment, late bool) {
-		p.document = e.source
+	all := make([]*connectors.Entry, len(entries))
+	for i := range entries {
+		all[i] = &entries[i].Entry
+	}
+	err := o.merges.Mark(&connectors.Record{Key: key, Created: created}, all, func(i int, late bool) connectors.Key {
+		p.document = entries[i].source
 		p.vars = p.vars.With("late", late)
 		if from := connectors.Key(p.text(o.comments.mergedFrom)); from != key {
-			e.MergedFrom = from
+			return from
 		}
-	}
-	err := o.updateArrivals(key, func(a *arrivals) {
-		// A late comment shows that there was a merge. Unless a later comment marks its end, as its note does, each new comment
-		// may have come with it, however young that comment is.
-		isOpenMerge := false
-		for i := range entries {
-			e := &entries[i]
-			moved, known := a.Moved[e.Key]
-			late := !known && (a.isLate(&e.Entry) || !e.At.IsZero() && e.At.Before(created))
-			if mark(e, moved || late); !known && e.MergedFrom != "" {
-				isOpenMerge = late
-			}
-		}
-		moved := map[string]bool{}
-		maps.Copy(moved, a.Moved) // an incomplete read must not release a comment
-		for i := range entries {
-			e := &entries[i]
-			if _, known := a.Moved[e.Key]; !known && isOpenMerge {
-				mark(e, true)
-			}
-			moved[e.Key] = e.MergedFrom != ""
-		}
-		*a = arrivals{Moved: moved}
+		return ""
 	})
 	return cmp.Or(p.err, err)
+}
+
+// newMergeLog returns the log for the variable late, or nil if the settings do not use that.
+func (o *object) newMergeLog() *merges.Log {
+	if c := o.comments; c == nil || c.mergedFrom == nil || !c.mergedFrom.expression.Uses("late") {
+		return nil
+	}
+	return &merges.Log{State: o.memory.state, Name: func(key connectors.Key) string { return "comments-" + digest([]string{o.memory.key, string(key)}) }}
 }
 
 // compareEntries orders entries from the oldest to the newest.

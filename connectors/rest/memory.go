@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -9,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
@@ -18,16 +16,14 @@ import (
 )
 
 // memory recognizes fields that are empty because of a wrong setting, and that would otherwise be
-// cleared at every partner. It also keeps the arrivals of each record. It lasts across restarts.
+// cleared at every partner. It lasts across restarts.
 type memory struct {
 	state connectors.State
 	key   string
 
 	mu            sync.Mutex
 	loaded, dirty bool
-	// polled is the time up to which Changes has reported all changes, or nil before its first call.
-	polled *time.Time
-	stored struct {
+	stored        struct {
 		// Paths has, for each field that may be absent, the last path at which a record had a value.
 		Paths map[string]string `json:"paths"`
 		// Dropped has the fields that a create ignored and that have had no value since.
@@ -109,47 +105,6 @@ func (m *memory) observe(key connectors.Key, f *field, v value.Value) error {
 		m.stored.Paths[f.name], m.dirty = f.pathText(), true
 	}
 	return nil
-}
-
-// arrivals recognizes the comments that a merge has moved to a record, in an API that does not mark them. A comment
-// that is written on the record changes it, so that a poll lists it. A moved one keeps its earlier time of creation.
-type arrivals struct {
-	// Moved has the comments that were read, with true for those from a merge. It is nil before the first read.
-	Moved map[string]bool `json:"moved"`
-	// Unchanged is the time until which the record stayed as it was read. It is stored when a poll lists a change.
-	Unchanged *time.Time `json:"unchanged,omitempty"`
-}
-
-// isLate reports whether e, which no read has had yet, was created while the record was unchanged.
-func (a *arrivals) isLate(e *connectors.Entry) bool {
-	return a.Moved != nil && a.Unchanged != nil && !e.At.After(*a.Unchanged)
-}
-
-// updateArrivals lets update change the arrivals of a record, whose Unchanged is that of all records unless one is stored.
-// The result is stored only if the settings need it, and only by an object that polls.
-func (o *object) updateArrivals(key connectors.Key, update func(*arrivals)) error {
-	m, a := &o.memory, arrivals{}
-	if c := o.comments; c == nil || c.mergedFrom == nil || !c.mergedFrom.expression.Uses("late") {
-		update(&a)
-		return nil
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	name := "comments-" + digest([]string{m.key, string(key)})
-	before, err := m.state.Get(name)
-	if err == nil && before != nil {
-		err = json.Unmarshal(before, &a)
-	}
-	if err != nil {
-		return m.wrap(err)
-	}
-	a.Unchanged = cmp.Or(a.Unchanged, m.polled)
-	update(&a)
-	after, _ := json.Marshal(a) // texts and times can be encoded
-	if m.polled == nil || a.Moved == nil || bytes.Equal(before, after) {
-		return nil
-	}
-	return m.wrap(m.state.Set(name, after))
 }
 
 // mayBeAbsent reports whether a misspelled path would be read as an empty value.

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/inline"
+	"github.com/entente-sync/entente/connectors/kit/merges"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 	"github.com/entente-sync/entente/connectors/rest/template"
@@ -36,6 +37,7 @@ type object struct {
 	clock         cursor.Clock
 	digests       digests
 	memory        memory
+	merges        *merges.Log
 	linked        inline.Files
 	oversized     cache.Map[string, []connectors.Item] // pages that exceeded Query.Limit
 }
@@ -48,6 +50,7 @@ func newObject(c *connection, r *resource, name, partition string, scope map[str
 		oversized:   cache.Map[string, []connectors.Item]{TTL: time.Hour, Max: 32},
 		memory:      memory{state: c.env.State, key: "fields-" + digest([]string{name, partition})},
 	}
+	o.merges = o.newMergeLog()
 	for _, l := range r.lookups {
 		o.tables[l] = &cache.Value[table]{TTL: lookupTTL, Now: c.env.Now}
 	}

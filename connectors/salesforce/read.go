@@ -35,7 +35,7 @@ func (r reader) relationship(c connectors.Collection) string {
 // columns returns the SELECT list, in which no name may occur twice.
 func (r reader) columns() []string {
 	columns := r.m.existing(
-		"Id", "IsDeleted", "MasterRecordId", "CreatedDate", "CreatedById", "LastModifiedDate", "SystemModstamp",
+		"Id", "IsDeleted", fieldSurvivor, "CreatedDate", "CreatedById", "LastModifiedDate", "SystemModstamp",
 		r.m.number, r.scope.ExternalIDField,
 	)
 	columns = slices.Concat(columns, r.m.restricting, r.nameColumns(), r.m.requesterColumns())
@@ -110,7 +110,7 @@ func (r reader) results(ctx context.Context, rows []row) (batch.Records, error) 
 		if !r.m.isKey(key) {
 			return nil, r.Missing("read "+r.m.Name, "Id")
 		}
-		if survivor := row.text("MasterRecordId"); survivor != "" && row.is("IsDeleted") {
+		if survivor := row.text(fieldSurvivor); survivor != "" && row.is("IsDeleted") {
 			results[key] = connectors.ReadResult{Err: &connectors.Error{
 				Class: connectors.ClassNotFound, System: r.env.Name, Op: "read " + row.id(),
 				MergedInto: connectors.Key(survivor), Message: "the record was merged into " + survivor,
@@ -125,6 +125,9 @@ func (r reader) results(ctx context.Context, rows []row) (batch.Records, error) 
 		records = append(records, &rec)
 	}
 	if err := r.resolveUsers(ctx, records); err != nil {
+		return nil, err
+	}
+	if err := r.markMerged(ctx, records); err != nil {
 		return nil, err
 	}
 	if err := r.addNames(ctx, records, rows); err != nil {

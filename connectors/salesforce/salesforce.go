@@ -206,7 +206,9 @@ type object struct {
 	targets cache.Map[string, string] // see withScope
 	// seen holds the keys that a Read found in scope, and when.
 	seen cache.Map[connectors.Key, time.Time]
-	pace pacer
+	// mergeChecks spares most reads the search for merges.
+	mergeChecks cache.Map[connectors.Key, mergeCheck]
+	pace        pacer
 	// polling is set once the object is counted in pollers.
 	polling atomic.Bool
 	// watchFailed limits the warnings about a failing subscription to one.

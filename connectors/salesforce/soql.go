@@ -33,12 +33,14 @@ func isID(s, prefix string) bool { return idSyntax.MatchString(s) && strings.Has
 // quote returns a string literal. It must not be used with LIKE.
 func quote(s string) string { return "'" + literalEscaper.Replace(s) + "'" }
 
-func idIn[S ~string](ids []S) string {
+func idIn[S ~string](ids []S) string { return fieldIn("Id", ids) }
+
+func fieldIn[S ~string](field string, ids []S) string {
 	quoted := make([]string, len(ids))
 	for i, id := range ids {
 		quoted[i] = quote(string(id))
 	}
-	return "Id IN (" + strings.Join(quoted, ",") + ")"
+	return field + " IN (" + strings.Join(quoted, ",") + ")"
 }
 
 // idAfter and modstamp return a condition, or "" for a zero id or time.

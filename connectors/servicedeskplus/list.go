@@ -79,6 +79,8 @@ func (o *object) updatedRequests(ctx context.Context, q connectors.Query, pos po
 	}
 	if q.ListsPast() {
 		criteria = append(criteria, criterion{Field: "created_time", Condition: "lesser than", Value: strconv.FormatInt(q.Until.UnixMilli(), 10)})
+	} else {
+		o.merges.Polling(pos.Since)
 	}
 	page, all, err := o.listItems(ctx, q, criteria)
 	if err != nil {
@@ -92,6 +94,11 @@ func (o *object) updatedRequests(ctx context.Context, q connectors.Query, pos po
 	}
 	if q.ListsPast() {
 		return position{LastID: page.lastID(), Watermark: pos.Watermark}.page(items), nil
+	}
+	for _, item := range items {
+		if err := o.merges.Listed(item.Key, item.Revision); err != nil {
+			return connectors.Page{}, err
+		}
 	}
 	if pos.LastID == "" {
 		pos.Observe(o.finalUntil(page, pos.Since))

@@ -164,6 +164,11 @@ func (o *object) record(ctx context.Context, all schema.Table, d document, sel c
 	}
 	if o.module == requests { // the other modules have no public notes
 		o.assignNotes(d, &rec)
+		if sel.HasCollection(connectors.Comments) && !rec.Deleted {
+			if err := o.markMerged(&rec); err != nil {
+				return connectors.Record{}, err
+			}
+		}
 	}
 	o.uploaded.Add(&rec, o.uploads(d, &rec), o.env.Now())
 	if !notes.complete {

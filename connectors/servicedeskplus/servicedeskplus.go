@@ -13,7 +13,7 @@
 //   - For a technician in several organizations, Zoho needs the parameter soid in auth.token_url.
 //   - Only a webhook or a sweep finds a new note or file of a change.
 //   - Deleting a note is not synced on a record with more than 100 notes.
-//   - A request that is merged into another opens a hold. Its public notes count as new notes of the other request.
+//   - A request that is merged into another opens a hold. Its notes are recognized only by their time; see merges.Log.
 //   - The web client's /requests/{id}/_history has neither documentation nor a recording, so it is not used.
 //
 // No recording confirms these assumptions:
@@ -44,6 +44,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/inline"
+	"github.com/entente-sync/entente/connectors/kit/merges"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
@@ -219,6 +220,7 @@ type object struct {
 	inScopeAt cache.Map[connectors.Key, time.Time]
 	clock     cursor.Clock
 	rows      rowTracker
+	merges    *merges.Log
 	trashDue  atomic.Pointer[time.Time] // of the next listing of the trash; nil before the first
 }
 
@@ -229,7 +231,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	scope := connectors.Settings[Scope](cfg.Scope)
 	o := &object{connection: c, module: moduleNamed(cmp.Or(cfg.Type, requests.name)), scope: scope}
 	o.table.TTL, o.table.Now = metadataTTL, c.env.Now
-	o.clock.Overlap = commitDelay + c.lag
+	o.clock.Overlap, o.merges = commitDelay+c.lag, c.newMergeLog(o.module)
 	switch {
 	case o.module == nil:
 		return nil, c.env.BadSetting("object", "want request, problem or change, got %q", cfg.Type)

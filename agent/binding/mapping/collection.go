@@ -83,6 +83,9 @@ func (r CollectionRule) People() (asAuthor, liveMentions bool) { return r.AsAuth
 // SendsLoose reports whether a file that no shared text shows is sent. It implements model.FileRule.
 func (r CollectionRule) SendsLoose() bool { return r.AllFiles }
 
+// ReceivesInPublic reports whether the key receive_as is set to public. It implements model.FileRule.
+func (r CollectionRule) ReceivesInPublic() bool { return r.ReceiveAs == Public }
+
 // BytesMax returns the size limit of an attachment, in either direction.
 func (r CollectionRule) BytesMax() int64 { return r.MaxBytes }
 

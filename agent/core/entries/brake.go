@@ -25,16 +25,19 @@ func isAfterLink(p *Planner, atMillis int64) bool {
 // the ID that the entry will have. An entry that is held stays held even if its record is linked again, which makes the entry
 // older than the link. An entry that a merge has brought from an unshared record is held until an operator approves it.
 func brakeNewEntry(p *Planner, rule model.CollectionRule, c *connectors.Entry, child crdt.RecordID) bool {
+	h, _ := p.Hold(child, rule.Field())
+	// Only a person knows whether the merged ticket was a duplicate of this partner's ticket, or belonged to another customer.
 	if isFromUnsharedRecord(p, c) {
-		// Only a person knows whether the merged ticket was a duplicate of this partner's ticket, or belonged to another
-		// customer.
 		return p.HoldUnlessApproved(outgoingHold(p, rule, child, model.CodeEntryFromUnshared,
 			"entry "+c.Key+" is not sent, because it came with the merge of "+string(c.MergedFrom)+", which is not shared in this sync"))
+	}
+	// The system may forget a merge, as when the merged ticket leaves the recycle bin. The entry still needs its approval.
+	if c.MergedFrom == "" && h.Code == model.CodeEntryFromUnshared {
+		return p.HoldUnlessApproved(h)
 	}
 	if isAfterLink(p, agentMillis(p, c.At)) {
 		return brakeOutgoingEntry(p, rule, child)
 	}
-	h, _ := p.Hold(child, rule.Field())
 	return h.Code == model.BrakeChangeOut.Code()
 }
 

@@ -99,7 +99,7 @@ func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []lo
 		return false
 	}
 	input := entryInputOf(rule, e)
-	input.Internal = input.Internal || hasInternalComment(p, e)
+	input.Internal = input.Internal || capabilitiesOf(p, rule.Collection()).Internal && hasInternalComment(p, e)
 	return copyEntry(p, rule, e, connectors.WriteAddEntry, input)
 }
 
@@ -196,8 +196,12 @@ func startEntryWrite(p *Planner, e *entry, w connectors.Write, files ...*entry) 
 // holdUnwritableEntry holds an entry write that the system cannot perform, and reports whether the
 // write is held. A hold on an older version of the entry is evaluated again.
 func holdUnwritableEntry(p *Planner, e *entry, w *connectors.Write) bool {
-	// An existing hold on this version decides. But a denied edit does not stop the correction that takes its place.
-	if h, held := p.Hold(e.child, ""); held && h.Version == e.version && !(e.correction && isDeniedUpdate(&h)) {
+	// An existing hold on this version decides. But a denied edit does not stop the correction that takes its place, and a file that
+	// has stayed behind follows the present rules.
+	switch h, held := p.Hold(e.child, ""); {
+	case h.Code == model.CodeFileOfInternal && !isMoreVisibleThanComment(p, e):
+		p.CloseHold(e.child, "")
+	case held && h.Version == e.version && !(e.correction && isDeniedUpdate(&h)):
 		return h.Blocks(e.version, p.IsSkipped(&h))
 	}
 	h := model.Hold{Record: e.child, Key: p.Shadow.Key, Version: e.version}
@@ -208,6 +212,9 @@ func holdUnwritableEntry(p *Planner, e *entry, w *connectors.Write) bool {
 			" changed, but this system can neither update nor delete it; correct it by hand, and acknowledge this"
 	case e.internal() && !c.Internal:
 		h.Code, h.Message = model.CodeEntryInternal, "the entry is not copied, because it is internal and this system has no internal entries"
+	case w.Kind == connectors.WriteAddEntry && isMoreVisibleThanComment(p, e):
+		h.Code, h.Quiet = model.CodeFileOfInternal, true
+		h.Message = "the file is not copied, because its comment is internal here, and this system would show the file to the ticket's requester"
 	case w.Kind != connectors.WriteDeleteEntry && w.Entry.Body == "" && e.text("body") != "":
 		h.Code, h.Message = model.CodeTooComplex, "the entry's text cannot be converted to this system's format; ask its author to simplify it"
 	default:

@@ -21,13 +21,23 @@ func isCommentOf(p *Planner, comment, file *entry) bool {
 	return !file.comment.IsZero() && p.AliasOf(file.comment) == comment.child && file.site == comment.site
 }
 
-// hasInternalComment reports whether e is a file that the system should hide, because it hides the file's comment.
+// hasInternalComment reports whether e is a file whose comment is internal in this system. That comment may not have arrived yet.
 func hasInternalComment(p *Planner, e *entry) bool {
 	rule := RuleOf(p.Sys.Binding, connectors.Comments)
-	if rule == nil || e.comment.IsZero() || !capabilitiesOf(p, connectors.Attachments).Internal {
+	if rule == nil || e.comment.IsZero() {
 		return false
 	}
+	if rule.Receives() && rule.Hides() {
+		return true
+	}
 	return slices.ContainsFunc(loadEntries(p, rule), func(comment entry) bool { return isCommentOf(p, &comment, e) && comment.internal() })
+}
+
+// isMoreVisibleThanComment reports whether e is a file that more people could see here than its comment, because the system has no internal
+// files. Such a file stays behind, unless the user has chosen to receive files in public.
+func isMoreVisibleThanComment(p *Planner, e *entry) bool {
+	rule, ok := RuleOf(p.Sys.Binding, connectors.Attachments).(model.FileRule)
+	return ok && !rule.ReceivesInPublic() && !capabilitiesOf(p, connectors.Attachments).Internal && hasInternalComment(p, e)
 }
 
 // unwrittenFiles returns the files of a comment that the system still lacks. A file belongs to the comment if it was sent with

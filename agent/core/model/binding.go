@@ -127,6 +127,8 @@ type PeopleRule interface {
 type FileRule interface {
 	// SendsLoose reports whether a file that no shared text shows is sent, whoever has attached it.
 	SendsLoose() bool
+	// ReceivesInPublic reports whether the user has chosen to show received files, even those of a comment that is internal here.
+	ReceivesInPublic() bool
 }
 
 // StatusName is the extra field of the ticket pact that has a system's own words for its status and resolution.

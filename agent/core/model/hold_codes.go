@@ -91,6 +91,7 @@ const (
 	CodeFileUnavailable        = "attachment.unavailable"   // an attachment's content cannot be fetched yet
 	CodeFileReplaced           = "attachment.replaced"      // the content of a shared attachment has changed
 	CodeFileLoose              = "attachment.loose"         // an attachment is not sent, because no shared text shows it
+	CodeFileOfInternal         = "attachment.internal"      // the file's comment is internal here, and the system has no internal files
 	CodeFileSize               = "attachment.size"          // an attachment is larger than the binding allows
 )
 

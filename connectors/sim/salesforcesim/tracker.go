@@ -161,8 +161,19 @@ func (o *Org) Fields(sobject string, names ...string) (rows [][]string) {
 	return rows
 }
 
-// Merge deletes a record of a standard object in favor of another. It moves no child records.
+// Merge deletes a record of a standard object in favor of another, which gets its comments, posts and files. Other related
+// records stay where they are.
 func (o *Org) Merge(key, into connectors.Key) error {
+	var kept []*row
+	for _, child := range o.children[string(key)] {
+		if strings.HasSuffix(child.table.name, "History") || child.table.name == "CampaignMember" {
+			kept = append(kept, child)
+			continue
+		}
+		child.values[child.table.parentColumn] = string(into)
+		o.children[string(into)] = append(o.children[string(into)], child)
+	}
+	o.children[string(key)] = kept
 	if err := o.Delete(key, false); err != nil {
 		return err
 	}

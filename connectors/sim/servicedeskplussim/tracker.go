@@ -130,6 +130,25 @@ func (d *Desk) Paste(key connectors.Key, description, internalNote string) error
 	return nil
 }
 
+// MoveNotes moves the notes of a request to another one, as a merge does. It leaves the first request in place.
+func (d *Desk) MoveNotes(key, into connectors.Key) error {
+	from, err := d.ticket(key)
+	if err != nil {
+		return err
+	}
+	to, err := d.ticket(into)
+	if err != nil {
+		return err
+	}
+	for _, n := range from.notes {
+		author, added := n.author, n.added
+		d.personCall().appendNote(to, n)
+		n.author, n.added = author, added
+	}
+	from.notes = nil
+	return nil
+}
+
 func (d *Desk) addTicketNote(key connectors.Key, text string, public bool) error {
 	r, err := d.ticket(key)
 	if err != nil {
