@@ -23,6 +23,8 @@ const (
 	unknownSpan = math.MaxUint32 * time.Millisecond
 	// logWait is how long an edit waits for its entry in the log.
 	logWait = time.Second
+	// maxLogWait is how long an edit that may be in conflict waits for a listing, as after a start.
+	maxLogWait = 30 * time.Second
 	// maxListingLag is the age of the last complete listing from which a busy table counts as behind its log.
 	maxListingLag = 10 * time.Second
 )
@@ -183,11 +185,17 @@ func awaitLog(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 	if !ok || !p.Sys.Capabilities.Log || p.DryRun || !p.Sys.Binding.Sends(f) {
 		return false
 	}
-	if _, isLogged := d.loggedTime(f, observed); isLogged || !mayConflict(p, f) {
+	if _, isLogged := d.loggedTime(f, observed); isLogged {
 		return false
 	}
 	n := d.note(f, observed)
 	due := n.SeenMillis + logWait.Milliseconds()
+	// If another side has edited the field, or may have, the edit waits for a whole listing. Without its time, a conflict would ask.
+	if isUnlisted := p.State.GetDatedMillis() < n.SeenMillis; isUnlisted && (hasNewerVersion(p, f) || !p.IsCaughtUp()) {
+		due = min(max(due, p.Now+logWait.Milliseconds()), n.SeenMillis+maxLogWait.Milliseconds())
+	} else if !mayConflict(p, f) {
+		return false
+	}
 	if n.BeforeMillis == n.UpdatedMillis || due <= p.Now || n.SeenMillis > p.Now {
 		return false
 	}
@@ -200,9 +208,12 @@ func awaitLog(p *FieldPlanner, f crdt.Field, observed model.Tuple) bool {
 // mayConflict reports whether another side has edited f too, or the row is busy. A busy row does not count while the listing is
 // behind, as in a bulk change, because its entry would not arrive in time.
 func mayConflict(p *FieldPlanner, f crdt.Field) bool {
-	hasNewer := func(f crdt.Field) bool {
-		return isOutdated(p, f) && compareVersion(desiredRegister(p, f), p.Shadow.Field(f).Version) == VersionNewer
-	}
+	hasNewer := func(f crdt.Field) bool { return hasNewerVersion(p, f) }
 	isBehind := p.Now-p.State.GetDatedMillis() > maxListingLag.Milliseconds()
 	return hasNewer(f) || !isBehind && (len(p.Rec.Edits) > 0 || slices.ContainsFunc(p.Sys.Binding.Fields(), hasNewer))
+}
+
+// hasNewerVersion reports whether another side has edited f since the version that the row shows.
+func hasNewerVersion(p *FieldPlanner, f crdt.Field) bool {
+	return isOutdated(p, f) && compareVersion(desiredRegister(p, f), p.Shadow.Field(f).Version) == VersionNewer
 }
