@@ -187,6 +187,30 @@ func TestAReadThatOvertakesTheLogWaitsForIt(t *testing.T) {
 	wantNewerWon(acme, globex, "product id=1 name=tea price=22")
 }
 
+// After a start, the log's stream takes some seconds to connect.
+func TestAConflictWaitsForASlowLog(t *testing.T) {
+	t.Parallel()
+	w, acme, globex := newProducts(t, 1, true, true)
+	acme.update("price", 11)
+	globex.update("price", 22)
+	table := globex.tables["product"]
+	logged := table.rows["1"]
+	early := logged
+	early.Edits = nil
+	table.rows["1"] = early
+	for acme.listAll(); acme.work() || acme.publish(); {
+	}
+	for range 5 {
+		for globex.feed() || globex.work() || globex.publish() {
+		}
+		w.now += 1000
+		globex.step(event.Woken{NowMillis: globex.clock()})
+	}
+	table.rows["1"] = logged
+	globex.listAll()
+	wantNewerWon(acme, globex, "product id=1 name=tea price=22")
+}
+
 func TestTheLaterChangeTimeWinsWithoutAConflict(t *testing.T) {
 	t.Parallel()
 	for name, hasLog := range map[string]bool{"with a log": true, "without": false} {

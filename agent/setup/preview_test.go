@@ -14,7 +14,7 @@ func TestPreviewWarnsIfInternalFilesCannotBeRecognized(t *testing.T) {
 	f.connect(d)
 	f.create(d.Connector, d.Scope)
 	warnings := f.preview().Warnings
-	if len(warnings) != 1 || !strings.Contains(warnings[0], "cannot tell internal attachments") {
-		t.Errorf("want a warning about attachments only, got %q", warnings)
+	if len(warnings) != 2 || !strings.Contains(warnings[0], "cannot tell internal attachments") || !strings.Contains(warnings[1], "do not arrive") {
+		t.Errorf("want a warning about attachments in each direction, got %q", warnings)
 	}
 }

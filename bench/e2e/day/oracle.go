@@ -185,6 +185,13 @@ func (v *verdict) checkCopies(s *story, copies [2][]Ticket) (now [2]Ticket, comp
 func (v *verdict) checkEntry(s *story, e entry, now [2]Ticket, texts [2]string) {
 	for site, t := range now {
 		name := v.profiles[site].Name
+		// A file is shown in a comment, which arrives in a help desk as an internal note.
+		if p := v.profiles[site]; site != e.site && e.content != nil && p.PublicFiles && !s.private {
+			if countEntry(t, e) > 0 {
+				v.report(Leaked, e.marker, "%s lets its customer see a file of %s", name, s.marker)
+			}
+			continue
+		}
 		if site != e.site && (e.internal || s.private) {
 			if strings.Contains(texts[site], e.marker) {
 				v.report(Leaked, e.marker, "%s has an internal entry of %s", name, s.marker)

@@ -49,7 +49,9 @@ type Profile struct {
 	// AppendOnly means that nobody can edit a comment.
 	AppendOnly bool
 	// HelpDesk means that customers read the public comments, so that the partner's must arrive as internal ones.
-	HelpDesk               bool
+	HelpDesk bool
+	// PublicFiles means that the customer of a help desk can see every file that is added through its API.
+	PublicFiles            bool
 	Labels, SpacesInLabels bool
 	// ShareLabel is the label that a ticket needs in order to be shared, or "" if all are.
 	ShareLabel string
@@ -99,7 +101,7 @@ func Profiles() map[string]Profile {
 			Start:  "In Progress", Back: "New", Hold: "On Hold", Resolve: "Resolved", Reopen: "In Progress",
 			Rules: []Rule{{OnAssignment, []string{"New"}, "In Progress"}}, StartsAssigned: true,
 			Priorities: map[string][]int{"5 - Planning": {0}, "4 - Low": {0}, "3 - Moderate": {1}, "2 - High": {2}, "1 - Critical": {3}},
-			Contractor: contractor, Notes: true, AppendOnly: true, HelpDesk: true,
+			Contractor: contractor, Notes: true, AppendOnly: true, HelpDesk: true, PublicFiles: true,
 		},
 		"zendesk": {
 			Name:   "Zendesk",

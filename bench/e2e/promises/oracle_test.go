@@ -98,6 +98,9 @@ func sightingOf(o outcome, c change, to *system) sighting {
 		return present
 	case o == inPublic:
 		return visible
+	// A file is shown in a comment, and is never more visible than that.
+	case o == asNote && c.needs.has(files) && to.has(helpDesk) && to.has(agentNotes) && !canHide:
+		return absent
 	case o == asNote && (!to.has(helpDesk) || !canHide):
 		return present
 	case canHide:

@@ -22,7 +22,7 @@ const (
 	noPromise    outcome = "-"
 )
 
-const legend = `1. In a help desk as an internal note or file, as far as the system has those.
+const legend = `1. In a help desk as an internal note or file, as far as the system has those. If it has only internal notes, a comment's file stays behind.
 2. Where the desk cannot keep it internal and others than staff read it, it stays behind, and the setup says so.
 3. The ticket's requester can read it.
 4. The deletion of a database's row or a calendar's event arrives. That of a CSV file's row arrives once it is confirmed.

@@ -2,6 +2,8 @@
 // entry was written. It sets [connectors.Entry.MergedFrom], so that the agent asks before it sends another customer's words.
 //
 // If the system shows when a ticket has absorbed another one, use [MarkUntil]. Otherwise use a [Log].
+//
+// Within connectors, it may import connectors.
 package merges
 
 import (
