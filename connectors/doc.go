@@ -10,7 +10,7 @@
 // An Object implements [Source], [Sink] or both. It may also implement [Acker], [Watcher],
 // [Finder], [Downloader], [Discoverer], [Checker], [Pinger], [WriteChecker], [DryRunner], [Clocked],
 // [Linker], [PairKeyWriter], [Resolver], [HeaderReader] and [WebhookRegistrar]. A Connection may implement
-// [WebhookParser], [QuotaReporter] and [ScopeLister].
+// [WebhookParser], [QuotaReporter], [ScopeLister] and [TenantReader].
 //
 // All methods are safe for concurrent use and return promptly when their context ends. Returned
 // values belong to the caller. Every error wraps an [*Error], whose [Class] states whether a write

@@ -1,6 +1,7 @@
 package connectors
 
 import (
+	"context"
 	"crypto/tls"
 	"log/slog"
 	"net/http"
@@ -59,6 +60,10 @@ type Spec struct {
 	// commas. The agent uses it to find the syncs that have the same records. By default it is the setting's own value.
 	Covers func(scope map[string]string) string
 
+	// KeySpace, unless it is nil, names the keys that the records have in a scope, if those may differ from the system's own.
+	// Otherwise it returns "". The agent does not let two partners have the same records under different keys.
+	KeySpace func(scope map[string]string) string
+
 	// WriteOnly means that no object is a Source. Such a system has no fields of its own, and takes any kind of record.
 	WriteOnly bool
 
@@ -74,6 +79,14 @@ type Spec struct {
 	// I/O, so that an agent can start while a system is down. A bad setting is a
 	// ClassInvalid error whose Field names the key, such as "options.mode".
 	Open func(Env) (Connection, error)
+}
+
+// KeySpaceOf returns the result of s.KeySpace, or "" if that is nil.
+func (s Spec) KeySpaceOf(scope map[string]string) string {
+	if s.KeySpace == nil {
+		return ""
+	}
+	return s.KeySpace(scope)
 }
 
 // Values of Spec.Group.
@@ -158,6 +171,11 @@ type Env struct {
 	// State is durable storage for this connection. Nil means that nothing can be
 	// stored; see [Env.WithDefaults].
 	State State
+	// Tenant is the ID of a tenant that a person has confirmed for this connection, or "".
+	Tenant string
+	// Admit, unless it is nil, must pass before a request is sent with a secret or an access token. Package kit/tenant sets it, and
+	// package kit/httpx calls it.
+	Admit func(ctx context.Context, credential string) error
 
 	// RatePerSecond limits the calls of all objects together. Zero selects the
 	// connector's default.

@@ -142,6 +142,17 @@ func (c *connection) Check(ctx context.Context) error {
 	return c.Get(ctx, "ping", apiPath("ping"), nil, &struct{}{})
 }
 
+// Tenant implements connectors.TenantReader.
+// https://mailchimp.com/developer/marketing/api/root/
+func (c *connection) Tenant(ctx context.Context) (connectors.Tenant, error) {
+	var account struct {
+		ID   string `json:"account_id"`
+		Name string `json:"account_name"`
+	}
+	err := c.Get(ctx, "read the account", apiPath(), nil, &account)
+	return connectors.Tenant(account), err
+}
+
 // Object implements connectors.Connection.
 func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, error) {
 	scope := connectors.Settings[Scope](cfg.Scope)

@@ -28,6 +28,7 @@ scope:
 options:
   token_header: Authorization
   account: {graphql: "{ viewer { id } }", id: data.viewer.id}
+  tenant: {graphql: "{ organization { id name } }", id: data.organization.id, name: data.organization.name}
   quota: {limit: X-RateLimit-Requests-Limit, remaining: X-RateLimit-Requests-Remaining, reset: X-RateLimit-Requests-Reset}
   file_hosts: [storage.googleapis.com]
   secret_host: uploads.linear.app

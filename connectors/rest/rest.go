@@ -67,6 +67,9 @@ type connection struct {
 	accountRequest *request
 	accountID      *selector
 	account        cache.Value[string]
+
+	tenantRequest        *request // nil if the system has no tenants
+	tenantID, tenantName *selector
 }
 
 func open(env connectors.Env) (connectors.Connection, error) {
@@ -107,6 +110,10 @@ func (c *compiler) connection(env connectors.Env, in Options) (*connection, erro
 		conn.accountRequest, conn.accountID = c.request("options.account", a.Request, http.MethodGet), c.selector("options.account.id", a.ID)
 	default:
 		c.fail("options.account", "set either name, or a request and id")
+	}
+	if t := in.Tenant; t != nil {
+		conn.tenantRequest = c.request("options.tenant", t.Request, http.MethodGet)
+		conn.tenantID, conn.tenantName = c.selector("options.tenant.id", t.ID), c.selector("options.tenant.name", t.Name)
 	}
 	if len(in.Resources) == 0 {
 		c.fail("options.resources", "describe at least one resource; see docs/connectors/rest.md")
@@ -210,6 +217,24 @@ func (c *connection) self(ctx context.Context) (string, error) {
 		}
 		return id, nil
 	})
+}
+
+// Tenant implements connectors.TenantReader.
+func (c *connection) Tenant(ctx context.Context) (connectors.Tenant, error) {
+	if c.tenantRequest == nil {
+		return connectors.Tenant{}, nil
+	}
+	const op = "read the tenant"
+	resp, err := c.do(ctx, op, c.tenantRequest, nil)
+	if err != nil {
+		return connectors.Tenant{}, err
+	}
+	p := resp.picker()
+	found := connectors.Tenant{ID: p.id(c.tenantID), Name: p.text(c.tenantName)}
+	if p.err != nil {
+		return connectors.Tenant{}, c.fail(op, connectors.ClassMalformed, p.err)
+	}
+	return found, nil
 }
 
 // notARecord keeps the 404 of an auxiliary request from looking like a missing record.

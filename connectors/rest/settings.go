@@ -17,6 +17,7 @@ type Options struct {
 	RPCBody     map[string]any      `yaml:"rpc_body" doc:"template of the body of a request with rpc, over ${method} and ${params}; default: that of JSON-RPC 2.0"`
 	Login       *Login              `yaml:"login" doc:"request that exchanges the user name and the secret for a session token"`
 	Account     *Account            `yaml:"account" doc:"the agent's own account, to recognize the records and comments that it wrote"`
+	Tenant      *Tenant             `yaml:"tenant" doc:"the workspace or organization that the credentials select, in a product with one address for all customers; the agent stops if it changes"`
 	Errors      []ErrorRule         `yaml:"errors" doc:"rules that recognize errors, also in responses with status 200; the first match applies"`
 	TimeFormat  string              `yaml:"time_format" doc:"format of times: rfc3339 (default), unix, unix_ms, or a Go layout such as 2006-01-02 15:04:05"`
 	TimeZone    string              `yaml:"time_zone" doc:"zone of times without an offset, such as Europe/Berlin; default UTC"`
@@ -65,6 +66,13 @@ type Account struct {
 	Request
 	ID   string `yaml:"id" doc:"selector of the account's ID in the response, in the form that author yields"`
 	Name string `yaml:"name" doc:"the ID itself, instead of a request"`
+}
+
+// Tenant identifies the tenant of the connection's account.
+type Tenant struct {
+	Request
+	ID   string `yaml:"id,required" doc:"selector of the tenant's ID in the response"`
+	Name string `yaml:"name" doc:"selector of its name"`
 }
 
 // ErrorRule recognizes an error in a response.

@@ -118,6 +118,14 @@ func bindings(pact string, _ any) []connectors.ReadyBinding {
 	return nil
 }
 
+// keySpace is connectors.Spec.KeySpace. In a sync of people, a contact keeps the key of the lead that it was converted from.
+func keySpace(scope map[string]string) string {
+	if scope["with_leads"] == "true" {
+		return "people"
+	}
+	return ""
+}
+
 // coveredObjects is connectors.Spec.Covers.
 func coveredObjects(scope map[string]string) string {
 	name := cmp.Or(scope["sobject"], "Case")

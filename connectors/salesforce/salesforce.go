@@ -123,6 +123,7 @@ func Spec() connectors.Spec {
 		OAuth:    connectors.OAuthEndpoint{TokenURL: "/services/oauth2/token", Audience: "https://login.salesforce.com"},
 		Bindings: bindings,
 		Covers:   coveredObjects,
+		KeySpace: keySpace,
 		Open:     open,
 	}
 }

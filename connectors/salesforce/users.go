@@ -12,6 +12,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+const userInfoPath = "services/oauth2/userinfo"
+
 // identity is the connection's user and org.
 type identity struct {
 	UserID string `json:"user_id"`
@@ -21,7 +23,7 @@ type identity struct {
 func (c *connection) identity(ctx context.Context) (identity, error) {
 	return c.self.Get(ctx, func(ctx context.Context) (id identity, err error) {
 		const op = "identify the user"
-		if err := c.Get(ctx, op, "services/oauth2/userinfo", nil, &id); err != nil {
+		if err := c.Get(ctx, op, userInfoPath, nil, &id); err != nil {
 			return id, err
 		}
 		if !isID(id.UserID, userPrefix) {
@@ -29,6 +31,13 @@ func (c *connection) identity(ctx context.Context) (identity, error) {
 		}
 		return id, nil
 	})
+}
+
+// Tenant implements connectors.TenantReader. A refreshed sandbox is another org.
+func (c *connection) Tenant(ctx context.Context) (connectors.Tenant, error) {
+	var id identity
+	err := c.Get(ctx, "identify the org", userInfoPath, nil, &id)
+	return connectors.Tenant{ID: id.OrgID}, err
 }
 
 // user is a row of the object User.

@@ -157,6 +157,15 @@ func (c *connection) Check(ctx context.Context) error {
 	return err
 }
 
+// Tenant implements connectors.TenantReader.
+func (c *connection) Tenant(ctx context.Context) (connectors.Tenant, error) {
+	resp, err := c.call(ctx, request{op: "identify the store", query: `query Tenant { shop { id name } }`})
+	if err != nil {
+		return connectors.Tenant{}, err
+	}
+	return connectors.Tenant{ID: text(resp.data, "shop", "id"), Name: text(resp.data, "shop", "name")}, nil
+}
+
 func (c *connection) loadCurrency(ctx context.Context) (string, error) {
 	r := request{op: "read the store", query: `query Shop { shop { currencyCode } }`}
 	resp, err := c.call(ctx, r)

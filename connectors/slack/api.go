@@ -33,6 +33,8 @@ type response struct {
 	Error    string         `json:"error"`
 	Needed   string         `json:"needed"` // the missing scope
 	TS       string         `json:"ts"`
+	Team     string         `json:"team"`
+	TeamID   string         `json:"team_id"`
 	Messages []message      `json:"messages"`
 	Channels []conversation `json:"channels"`
 	Metadata struct {

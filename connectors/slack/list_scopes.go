@@ -22,6 +22,15 @@ func (c *connection) Check(ctx context.Context) error {
 	return err
 }
 
+// Tenant implements connectors.TenantReader.
+func (c *connection) Tenant(ctx context.Context) (connectors.Tenant, error) {
+	resp, err := c.call(ctx, httpx.Get(methodAuthTest, "api/"+methodAuthTest, nil))
+	if err != nil {
+		return connectors.Tenant{}, err
+	}
+	return connectors.Tenant{ID: resp.TeamID, Name: resp.Team}, nil
+}
+
 var _ connectors.ScopeLister = (*connection)(nil)
 
 // ListScopes returns the names of up to 1000 channels that the app is a member of, by ID. Public channels need

@@ -141,6 +141,22 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	return nil, c.env.BadSetting("object", "want customer, product, payment or refund, got %q", cfg.Type)
 }
 
+// Tenant implements connectors.TenantReader. The test mode of an account has the account's ID, but other records.
+// https://docs.stripe.com/api/accounts/retrieve
+func (c *connection) Tenant(ctx context.Context) (connectors.Tenant, error) {
+	var account struct {
+		ID      string
+		Profile struct{ Name string } `json:"business_profile"`
+	}
+	if err := c.Get(ctx, "read the account", "v1/account", nil, &account); err != nil {
+		return connectors.Tenant{}, err
+	}
+	if strings.Contains(c.env.Auth.Secret.Reveal(), "_test_") {
+		account.ID += "-test"
+	}
+	return connectors.Tenant{ID: account.ID, Name: account.Profile.Name}, nil
+}
+
 // Check implements connectors.Checker. Every object needs the permission to read events.
 func (c *connection) Check(ctx context.Context) error {
 	_, err := c.list(ctx, "events", url.Values{}, "", 1)

@@ -9,11 +9,26 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// credential returns the secret or access token to send with r, or "" for none.
+// credential returns the secret or access token to send with r, or "" for none. It has passed connectors.Env.Admit.
 func (c *Client) credential(ctx context.Context, r Request) (string, *connectors.Error) {
 	if r.NoAuth {
 		return "", nil
 	}
+	credential, e := c.currentCredential(ctx, r)
+	if e != nil || c.cfg.Env.Admit == nil {
+		return credential, e
+	}
+	if err := c.cfg.Env.Admit(ctx, credential); err != nil {
+		return "", c.copyError(r, err)
+	}
+	// The check makes a request of its own, which has used the new secret if that was replaced meanwhile.
+	if c.tokens == nil && credential != c.cfg.Env.Auth.Secret.Reveal() {
+		return c.credential(ctx, r)
+	}
+	return credential, nil
+}
+
+func (c *Client) currentCredential(ctx context.Context, r Request) (string, *connectors.Error) {
 	if c.tokens == nil {
 		return c.cfg.Env.Auth.Secret.Reveal(), nil
 	}

@@ -91,6 +91,7 @@ func (a *Account) routes() {
 			"GET " + preferences + "/definitions":               a.listDefinitions,
 			"GET " + preferences + "/statuses/{address}":        a.readStatuses,
 			"POST " + preferences + "/statuses/batch/read":      a.batchReadStatuses,
+			"GET /account-info/2026-09/details":                 a.describeAccount,
 			"POST /oauth/v2/private-apps/get/access-token-info": describeToken,
 		},
 		simkit.KindWrite: {
@@ -127,6 +128,11 @@ func (a *Account) serve(r *simkit.Call, h handler) (any, error) {
 		return nil, invalid("Unable to infer object type from: " + r.PathValue("type"))
 	}
 	return h(c)
+}
+
+func (a *Account) describeAccount(*call) (any, error) {
+	number, name := a.server.Tenant()
+	return object{"portalId": portalID + number, "portalName": name, "accountType": "STANDARD"}, nil
 }
 
 // describeToken names no app for a service key. HubSpot does not document that response, so a client must not rely on more.

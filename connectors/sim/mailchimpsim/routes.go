@@ -33,7 +33,10 @@ func (a *Account) registerRoutes() {
 			},
 		},
 		simkit.KindRead: {
-			"GET {$}":  func(*call) (any, error) { return object{"role": cmp.Or(a.Role, "manager")}, nil },
+			"GET {$}": func(*call) (any, error) {
+				number, name := a.server.Tenant()
+				return object{"role": cmp.Or(a.Role, "manager"), "account_id": fmt.Sprintf("8d3a3db4d97663a90%08d", number), "account_name": name}, nil
+			},
 			"GET ping": func(*call) (any, error) { return object{"health_status": "Everything's Chimpy!"}, nil },
 			"GET lists": func(c *call) (any, error) {
 				return paginate(c, "lists", []*audience{a.audiences[DefaultAudience], a.audiences[OtherAudience]}, (*audience).render)

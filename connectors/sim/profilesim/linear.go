@@ -110,6 +110,9 @@ func (l linear) query(c *call, name string, args object) object {
 	switch name {
 	case "viewer":
 		return l.showUser(c.user)
+	case "organization":
+		number, company := l.server.Tenant()
+		return object{"id": fmt.Sprintf("00000000-0000-4000-8000-%012d", number), "name": company}
 	case "issue":
 		return l.show(l.issue(args["id"]))
 	case "issues":

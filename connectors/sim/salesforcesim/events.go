@@ -150,7 +150,7 @@ func (b eventBus) use(ctx context.Context, f func(*Org) error) (err error) {
 	header := func(name string) string { return strings.Join(metadata.ValueFromIncomingContext(ctx, name), ",") }
 	b.server.Use(func(t simkit.Tracker) {
 		o := t.(*Org)
-		if o.sessions[header(pubsub.HeaderToken)] == nil || header(pubsub.HeaderTenant) != orgID || header(pubsub.HeaderInstance) == "" {
+		if o.sessions[header(pubsub.HeaderToken)] == nil || header(pubsub.HeaderTenant) != o.id() || header(pubsub.HeaderInstance) == "" {
 			err = status.Error(codes.Unauthenticated, "the authentication credentials are not valid")
 			return
 		}

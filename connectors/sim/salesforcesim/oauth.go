@@ -28,11 +28,11 @@ func (o *Org) issueToken(r *simkit.Call) (any, error) {
 	if user == nil {
 		return simkit.Status(http.StatusBadRequest, object{"error": code, "error_description": "authentication failure"}), nil
 	}
-	token := orgID[:15] + "!" + o.newID("AQE")
+	token := o.id()[:15] + "!" + o.newID("AQE")
 	o.sessions[token] = user
 	return object{
 		"access_token": token, "token_type": "Bearer", "instance_url": r.Base, "scope": "api",
-		"id": r.Base + "/id/" + orgID + "/" + user.id(), "issued_at": fmt.Sprint(o.now().UnixMilli()),
+		"id": r.Base + "/id/" + o.id() + "/" + user.id(), "issued_at": fmt.Sprint(o.now().UnixMilli()),
 	}, nil
 }
 
@@ -78,7 +78,13 @@ func (o *Org) userInfo(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	simkit.WriteJSON(w, http.StatusOK, object{
-		"user_id": user.id(), "organization_id": orgID, "name": user.text("Name"),
+		"user_id": user.id(), "organization_id": o.id(), "name": user.text("Name"),
 		"email": user.text("Email"), "preferred_username": user.text("Email"),
 	})
+}
+
+// id returns the org's id.
+func (o *Org) id() string {
+	number, _ := o.server.Tenant()
+	return fmt.Sprintf("00DDn%010dMAA", 1+number)
 }

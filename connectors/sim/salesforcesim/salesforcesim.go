@@ -98,7 +98,6 @@ type Org struct {
 }
 
 const (
-	orgID   = "00DDn0000000001MAA"
 	company = "adatum"
 )
 

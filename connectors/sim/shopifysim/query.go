@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,8 +23,9 @@ func (s *Shop) queryRoot() object {
 			return nil
 		}
 	}
+	number, name := s.server.Tenant()
 	return object{
-		"shop":     object{"currencyCode": Currency},
+		"shop":     object{"currencyCode": Currency, "id": fmt.Sprint("gid://shopify/Shop/", 1+number), "name": name},
 		"location": s.locations[0],
 		"product":  byID("Product"), "productVariant": byID("ProductVariant"), "customer": byID("Customer"), "order": byID("Order"),
 		"currentAppInstallation": resolver(func(args) any {

@@ -1,6 +1,8 @@
 package simkit
 
 import (
+	"cmp"
+	"hash/crc32"
 	"hash/fnv"
 	"strings"
 	"time"
@@ -121,4 +123,14 @@ func (s *Server) runJobs() {
 			j.run()
 		}
 	}
+}
+
+// Tenant returns the name of the company that owns the account, and a number from which a simulator derives the account's ID. The
+// number is 0 for the default company.
+func (s *Server) Tenant() (number int, name string) {
+	name = cmp.Or(s.Company, s.Definition.Company, Example)
+	if name != cmp.Or(s.Definition.Company, Example) {
+		number = 1 + int(crc32.ChecksumIEEE([]byte(name))%1_000_000)
+	}
+	return number, name
 }

@@ -3,6 +3,7 @@ package slacksim
 import (
 	"cmp"
 	"encoding/base64"
+	"fmt"
 	"maps"
 	"math"
 	"net/http"
@@ -35,7 +36,7 @@ func (w *Workspace) register() {
 	w.handle("GET /api/conversations.history", simkit.KindRead, tier3, w.inChannel(w.history))
 	w.handle("GET /api/conversations.replies", simkit.KindRead, tier3, w.inChannel(w.replies))
 	w.handle("GET /api/users.conversations", simkit.KindRead, tier3, w.memberships)
-	w.handle("GET /api/auth.test", simkit.KindRead, tier3, identify)
+	w.handle("GET /api/auth.test", simkit.KindRead, tier3, w.identify)
 }
 
 func (w *Workspace) handle(pattern string, kind simkit.Kind, perMinute float64, h handler) {
@@ -88,9 +89,11 @@ func (w *Workspace) inChannel(h handler) handler {
 	}
 }
 
-func identify(c call) (object, string) {
+func (w *Workspace) identify(c call) (object, string) {
+	number, name := w.server.Tenant()
 	return object{
-		"url": "https://acme.slack.example/", "team": "Acme", "team_id": "T0000000ACME", "user": c.app.name, "user_id": c.app.user, "bot_id": c.app.bot,
+		"url": "https://acme.slack.example/", "team": name, "team_id": fmt.Sprintf("T%07dACME", number),
+		"user": c.app.name, "user_id": c.app.user, "bot_id": c.app.bot,
 	}, ""
 }
 

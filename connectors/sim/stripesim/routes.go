@@ -2,6 +2,7 @@ package stripesim
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -43,6 +44,10 @@ func (a *Account) registerRoutes() {
 		a.handle("DELETE /v1/"+collection+"/{id}", simkit.KindWrite, func(id string, _ url.Values) (Object, error) { return a.Delete(collection, id) })
 	}
 	a.handle("POST /v1/"+endpoints, simkit.KindWrite, a.createEndpoint)
+	a.handle("GET /v1/account", simkit.KindRead, func(string, url.Values) (Object, error) {
+		number, name := a.server.Tenant()
+		return Object{"id": fmt.Sprintf("acct_1Sim%012d", number), "object": "account", "business_profile": Object{"name": name}}, nil
+	})
 }
 
 func (a *Account) handle(pattern string, kind simkit.Kind, h handler) {
