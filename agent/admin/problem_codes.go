@@ -31,6 +31,8 @@ const (
 	CodePartnerNotSyncing = "partner.not_syncing"
 	CodePartnerPaused     = "partner.paused"
 
+	CodeOwnerUnknown    = "system.owner_unknown"
+	CodeOtherTenant     = "system.other_tenant"
 	CodeAuthFailed      = "system.unauthenticated"
 	CodeSystemStopped   = "system.stopped"
 	CodeSystemPaused    = "system.paused"

@@ -227,7 +227,7 @@ func (b Checks) checkReceiving(caps connectors.Capabilities) (findings []Finding
 }
 
 // HiddenFilesNotice returns a remark for the setup if the files of received comments stay behind, and otherwise "".
-func (b *Binding) HiddenFilesNotice(caps connectors.Capabilities) string {
+func (b Checks) HiddenFilesNotice(caps connectors.Capabilities) string {
 	comments := lists.FindBy(b.collections, mapping.CollectionRule.Collection, connectors.Comments)
 	files := lists.FindBy(b.collections, mapping.CollectionRule.Collection, connectors.Attachments)
 	c := caps.Collections[connectors.Attachments]

@@ -10,8 +10,9 @@ import (
 	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // This file handles records that are in several syncs at once. For example, a help desk syncs its tickets with a customer in one
@@ -30,6 +31,8 @@ type Neighbor struct {
 	// Partners is 0, 1 or 2. It counts which of the two pacts have a partner, have had a partner, or still wait for their other
 	// side.
 	Partners int
+	// ToOtherOwner is true if the pact of the binding that has this neighbor syncs a system of another company.
+	ToOtherOwner bool
 }
 
 // PassesThrough reports whether changes pass in both directions between n and h because of the key pass_through. At least one of
@@ -44,38 +47,22 @@ func (h *Header) IsKeptApart(other *Header) bool {
 	return isOff(h.keys.PassThrough) || isOff(other.keys.PassThrough)
 }
 
-// WithinCompany returns the set of the pacts that connect only systems of this agent. bindings has all the agent's bindings. A
-// pact that has ever had a partner is not in the set. A pact with only one binding for each record type is not in the set
-// either, because a partner may be about to join it.
-func WithinCompany(bindings []*Header, pacts []*pact.Pact) map[crdt.Pact]bool {
-	within := map[crdt.Pact]bool{}
-	for _, p := range pacts {
-		if len(p.Members) > 1 || len(p.Former) > 0 {
-			continue
-		}
-		owners := map[crdt.Type]string{} // the first binding of each record type, without its routes
-		for _, h := range bindings {
-			if h.Pact() != p.Name {
-				continue
-			}
-			if owner, ok := owners[h.RecordIn(p)]; ok && owner != h.ownSystem {
-				within[p.Name] = true
-				break
-			}
-			owners[h.RecordIn(p)] = h.ownSystem
-		}
-	}
-	return within
+// PassesTo is [Header.PassesTo] for n. But a desk does not escalate one partner's data to a system of another company, unless
+// pass_to says so.
+func (n Neighbor) PassesTo(h *Header) bool {
+	return n.passesByName(h) || n.escalatesThrough(h) && (n.Partners < 2 || !n.ToOtherOwner)
 }
 
-// CountPartners returns [Neighbor.Partners] for two pacts. withinCompany is a result of [WithinCompany].
-func CountPartners(withinCompany map[crdt.Pact]bool, a, b crdt.Pact) (n int) {
-	for _, name := range []crdt.Pact{a, b} {
-		if !withinCompany[name] {
-			n++
-		}
-	}
-	return n
+// IsUnseparable reports whether the agent could not keep the partners of two bindings of the same records apart. It recognizes a
+// record of two syncs by its key, so the bindings must have the same keys. spec is their connector.
+func IsUnseparable(spec connectors.Spec, h, other *Header, withinCompany map[crdt.Pact]bool) bool {
+	return spec.KeySpaceOf(h.Scope()) != spec.KeySpaceOf(other.Scope()) && CountPartners(withinCompany, h.Pact(), other.Pact()) == 2
+}
+
+// DescribeUnseparable explains a result of [IsUnseparable], and what to do.
+func DescribeUnseparable(other *Header) string {
+	return "these records also sync with a partner in " + string(other.Pact()) + ", which knows some of them by other keys, " +
+		"so one partner's edits could reach the other; use the same kind of sync for both partners"
 }
 
 // Role returns the key role, or "".
@@ -115,8 +102,15 @@ func (h *Header) Template() string {
 //   - other has the role desk, and h does not. A desk's escalation includes the data that its customers have sent.
 //   - Either binding maps only a record's key, and so has no data to pass on.
 func (h *Header) PassesTo(other *Header) bool {
-	escalates := other.role == model.RoleDesk && h.role != model.RoleDesk
-	return slices.Contains(h.keys.PassTo, other.Pact()) || escalates || h.keyOnly || other.keyOnly
+	return h.passesByName(other) || h.escalatesThrough(other)
+}
+
+func (h *Header) passesByName(other *Header) bool {
+	return slices.Contains(h.keys.PassTo, other.Pact()) || h.keyOnly || other.keyOnly
+}
+
+func (h *Header) escalatesThrough(other *Header) bool {
+	return other.role == model.RoleDesk && h.role != model.RoleDesk
 }
 
 // Withholds reports whether data that arrives through h stays out of the pact of other, although a user may expect it there. It
@@ -160,6 +154,12 @@ func WithoutSharingLabels(b *Binding, neighbors []Neighbor) *Binding {
 		own.Reserved = func(element string) bool { return mayPass(element, tests[r.Locals[0]]) }
 		return &own
 	}, func(r mapping.CollectionRule) mapping.CollectionRule { return r })
+}
+
+// SharesBy reports whether the binding's match asks for a label.
+func (h *Header) SharesBy(label string) bool {
+	p, err := h.compileMatch()
+	return err == nil && mayPass(label, lists.Filter(p.Tests(), func(test expr.Test) bool { return test.Element && !test.Negated }))
 }
 
 // mayPass reports whether a system may store element as a label that passes one of the tests. Some systems split a label at

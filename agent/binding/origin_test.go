@@ -10,6 +10,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+func TestSharesByIgnoresTheSpellingOfTheCondition(t *testing.T) {
+	for match, want := range map[string]bool{
+		`'"escalate" in it.labels'`: true, `"'escalate' in it.labels"`: true, `'"escalate-dev" in it.labels'`: false, `'!("escalate" in it.labels)'`: false,
+	} {
+		if got := neighborHeader(t, "from", "match: "+match).SharesBy("escalate"); got != want {
+			t.Errorf("%s: got %v, want %v", match, got, want)
+		}
+	}
+}
+
 func neighborHeader(t *testing.T, pact, keys string) *binding.Header {
 	t.Helper()
 	src := "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: n}\nsystem: {name: n}\nfields: {a: a}\npact: " + pact + "\n" + keys

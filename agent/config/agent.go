@@ -234,7 +234,7 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	}
 	out := &Agent{
 		Metrics: in.Metrics, Envs: envs, Credentials: creds, Dialer: dialer, Notifications: notifications, ManualReload: in.ManualReload,
-		Document: r.Doc, ChainWarnings: setNeighbors(in, systems, pacts, rt), Secrets: r.secrets(),
+		Document: r.Doc, ChainWarnings: setNeighbors(in, systems, pacts, r.owners(), rt), Secrets: r.secrets(),
 		Console: console, FurtherHubs: furtherHubs, DisplayName: in.Metadata.DisplayName,
 		Config: agent.Config{
 			Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.Path(in.Dir),
@@ -295,7 +295,8 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 		}
 		opened[name] = c
 		connections = append(connections, agent.Connection{
-			Name: name, Connection: c.Connection, Address: c.file.address(), Secret: c.Env.Auth.Secret, Webhook: r.webhookSettings(c, in.Webhooks, systems),
+			Name: name, Connection: c.Connection, Address: c.file.address(), Owner: c.file.Owner, Secret: c.Env.Auth.Secret,
+			Webhook: r.webhookSettings(c, in.Webhooks, systems),
 		})
 	}
 	for _, system := range lists.SortedKeys(bindings) {

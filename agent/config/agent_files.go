@@ -48,6 +48,7 @@ type AgentFiles struct {
 	Bindings []*binding.Header
 	// AwaitStart has the names of the systems with the key await_start.
 	AwaitStart map[string]bool
+	Owners     binding.Owners
 }
 
 // ReadAgentFiles reads the agent's file at path and its bindings. Only the syntax of the agent's file
@@ -66,6 +67,7 @@ func ReadAgentFiles(path string) (*AgentFiles, error) {
 	if out.AtRest = r.key(); r.keyErr != nil {
 		return nil, r.Err()
 	}
+	out.Owners = r.owners()
 	bindings := r.bindings(in, nil)
 	for _, system := range lists.SortedKeys(bindings) {
 		out.Bindings = append(out.Bindings, bindings[system].Header)

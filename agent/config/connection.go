@@ -17,6 +17,8 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/kit/recording"
+	"github.com/entente-sync/entente/connectors/kit/tenant"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -33,6 +35,9 @@ type connectionFile struct {
 	Auth      *authFile     `yaml:"auth" doc:"credentials of the account that the agent uses"`
 	Options   yamlfile.Node `yaml:"options" as:"options" doc:"settings of the connector; see its page in docs/connectors"`
 	Webhook   *webhookFile  `yaml:"webhook" doc:"receive webhooks, so that edits sync before the next poll; see docs/manual/15-notifications-and-webhooks.md"`
+
+	Owner  crdt.Site `yaml:"owner" doc:"short name of the company that owns the system, such as globex, or own for yours. Another company is kept apart from your other partners, and tickets show its name"`
+	Tenant string    `yaml:"tenant" doc:"ID of another account or workspace to which the synced records have moved with their IDs; without it, a secret of another tenant is refused"`
 
 	Proxy        string `yaml:"proxy" setup:"file" doc:"URL of an HTTP proxy; default HTTPS_PROXY, HTTP_PROXY and NO_PROXY from the environment"`
 	CA           string `yaml:"ca" setup:"file" doc:"PEM file with the private CA that signed the system's certificate; trusted in addition to the system roots"`
@@ -110,6 +115,9 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	if !connectionName.MatchString(name) {
 		r.Fail(at, "use letters, digits, '.', '_' and '-'", "%q is not a valid connection name", name)
 	}
+	if _, err := crdt.ParseSite(string(in.Owner)); err != nil && in.Owner != "" {
+		r.FailValue(at+"/owner", "use lower-case letters, digits and hyphens, as in globex; for your own company, write own", "is not a company's short name")
+	}
 	in.checkRanges(r, at)
 	schedule := in.loadSchedule(r, at)
 	spec, ok := rt.Specs[in.Connector]
@@ -119,7 +127,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	}
 	c := &Connection{file: in, Spec: spec, schedule: schedule, Env: connectors.Env{
 		Name: name, Agent: r.agentName(), URL: in.URL, Dir: r.Dir, Options: r.connectorOptions(at, spec), Auth: in.Auth.load(r, at+"/auth", spec),
-		Network: in.network(r, at), State: ConnectionState(r.Path(dir), name, r.key()),
+		Network: in.network(r, at), State: ConnectionState(r.Path(dir), name, r.key()), Tenant: in.Tenant,
 		RatePerSecond: in.Rate, Timeout: in.Timeout, Log: rt.Log, Metrics: rt.Metrics,
 	}}
 	if len(r.Doc.Findings()) > before {
@@ -127,7 +135,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	}
 	c.Env = rt.Recorder.Attach(spec, c.Env)
 	var err error
-	if c.Connection, err = spec.Open(c.Env); err != nil {
+	if c.Connection, err = tenant.Open(spec, c.Env); err != nil {
 		path, message := invalidSetting(err)
 		r.Fail(at+path, "", "%s", message)
 		return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Neighbors is what a new binding must fit in with: the agent's other bindings, and its site's other agents.
@@ -26,7 +27,8 @@ type Neighbors struct {
 	// PactAgents are the agents of all members in the pact, if the agent has it.
 	PactAgents []*adminv1.PactAgent
 	// Pacts are the agent's active pacts.
-	Pacts []*pact.Pact
+	Pacts  []*pact.Pact
+	Owners binding.Owners
 }
 
 // Neighbors reads the neighbors of a new binding for a pact. It ignores invalid bindings, and takes
@@ -36,7 +38,7 @@ func (s *System) Neighbors(name crdt.Pact) (Neighbors, error) {
 	if err != nil {
 		return Neighbors{}, err
 	}
-	out := Neighbors{Agent: files.Agent, Bindings: files.Bindings}
+	out := Neighbors{Agent: files.Agent, Bindings: files.Bindings, Owners: files.Owners}
 	service, err := openPacts(s.AgentFile)
 	if service != nil {
 		_, out.PactAgents = service.Terms(name)
@@ -66,7 +68,7 @@ func openPacts(path string) (*pacts.Service, error) {
 // ChainWarnings returns a warning for each binding that syncs the same local records as h with another
 // pact, or that competes with h for new records. spec is the connector of h. Only the first scope key is compared, which names the project, queue
 // or table. A binding that shares only the key of its records gets no warning and causes none. withinCompany is a result
-// of binding.WithinCompany.
+// of binding.Owners.WithinCompany.
 func ChainWarnings(spec connectors.Spec, h *binding.Header, bindings []*binding.Header, withinCompany map[crdt.Pact]bool) (warnings []string) {
 	for _, b := range bindings {
 		if h.Connection() == b.Connection() && h.CompetesWith(b) {
@@ -111,6 +113,13 @@ func describeNeighbors(h, other *binding.Header) string {
 func SharesRecords(spec connectors.Spec, h, other *binding.Header) bool {
 	n, ok := neighborOf(spec, h, other)
 	return ok && n.Apart == "" && h.Connection() == other.Connection() && !h.KeyOnly() && !other.KeyOnly()
+}
+
+// FindUnseparable returns one of others whose partner the agent could not keep apart from the partner of h, or nil.
+func FindUnseparable(spec connectors.Spec, h *binding.Header, others []*binding.Header, withinCompany map[crdt.Pact]bool) *binding.Header {
+	return lists.Find(others, func(other *binding.Header) bool {
+		return SharesRecords(spec, h, other) && binding.IsUnseparable(spec, h, other, withinCompany)
+	})
 }
 
 // FindDuplicate returns one of bindings that syncs the same connection, object and scope as h with the same
@@ -168,7 +177,7 @@ func (r *reader) checkDuplicates(in *agentFile, bindings map[string]bindingRef, 
 		earlier, r.Findings = append(earlier, h), append(r.Findings, h.CheckSyncWith(systems)...)
 	}
 	specOf := func(h *binding.Header) connectors.Spec { return rt.Specs[in.Connections[h.Connection()].Connector] }
-	if ring := FindRing(earlier, active, specOf); ring != nil {
+	if ring := FindRing(earlier, active, r.owners(), specOf); ring != nil {
 		r.Findings = append(r.Findings, ring.At.Finding("config.duplicate", "/system", ring.Advice(), ring.String()))
 	}
 }
@@ -202,9 +211,9 @@ func overlap(mine, theirs string) bool {
 
 // setNeighbors sets the neighbors of each system of a valid agent, and returns its warnings, by name. Two
 // connections with the same URL count as one.
-func setNeighbors(in *agentFile, systems []agent.System, active []*pact.Pact, rt Runtime) map[string][]string {
+func setNeighbors(in *agentFile, systems []agent.System, active []*pact.Pact, owners binding.Owners, rt Runtime) map[string][]string {
 	warnings := map[string][]string{}
-	withinCompany := binding.WithinCompany(lists.Map(systems, func(s agent.System) *binding.Header { return s.Header }), active)
+	withinCompany := owners.WithinCompany(lists.Map(systems, func(s agent.System) *binding.Header { return s.Header }), active)
 	for i := range systems {
 		s := &systems[i]
 		mine := in.Connections[s.Connection]
@@ -227,4 +236,13 @@ func setNeighbors(in *agentFile, systems []agent.System, active []*pact.Pact, rt
 		}
 	}
 	return warnings
+}
+
+// owners returns the key owner of each connection.
+func (r *reader) owners() binding.Owners {
+	owners := binding.Owners{}
+	for _, c := range r.Doc.Node("/connections").Entries() {
+		owners[c.Key] = crdt.Site(r.text(yamlfile.Join("/connections", c.Key) + "/owner"))
+	}
+	return owners
 }

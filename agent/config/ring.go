@@ -43,8 +43,8 @@ func (r *Ring) Advice() string {
 
 // FindRing returns a ring among the bindings of an agent, or nil. It ignores the bindings whose pact is not among
 // pacts, and it takes no conditions into account. A ring that a partner closes cannot be seen.
-func FindRing(bindings []*binding.Header, pacts []*pact.Pact, specOf func(*binding.Header) connectors.Spec) *Ring {
-	withinCompany := binding.WithinCompany(bindings, pacts)
+func FindRing(bindings []*binding.Header, pacts []*pact.Pact, owners binding.Owners, specOf func(*binding.Header) connectors.Spec) *Ring {
+	withinCompany := owners.WithinCompany(bindings, pacts)
 	var records, counters []ringNode
 	for _, h := range bindings {
 		p := lists.FindBy(pacts, func(p *pact.Pact) crdt.Pact { return p.Name }, h.Pact())

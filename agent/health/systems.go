@@ -37,7 +37,13 @@ func (l *list) addConnections() {
 				pacts = lists.Add(pacts, s.Pact)
 			}
 		}
-		if f := c.AuthFailure; f != nil {
+		if f := c.AuthFailure; f.GetCode() == admin.CodeOtherTenant {
+			l.add(&adminv1.Problem{
+				Code: f.Code, Severity: problem.Critical, Since: f.At, Subject: c.Connection, Pacts: pacts, Blocking: true,
+				Message: c.Connection + ": " + f.Message,
+				Remedy:  "Replace the secret, or sign in again. Nothing was read from the other account or written to it, and nothing is lost.",
+			})
+		} else if f != nil {
 			l.add(&adminv1.Problem{
 				Code: admin.CodeAuthFailed, Severity: problem.Critical, Since: f.At, Subject: c.Connection, Pacts: pacts, Blocking: true,
 				Message: c.Connection + ": " + f.Message, Command: []string{"doctor"},

@@ -185,6 +185,11 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	if err != nil {
 		return nil, err
 	}
+	if s.config.CheckInvitation != nil {
+		if err := s.config.CheckInvitation(o.name); err != nil {
+			return nil, err
+		}
+	}
 	if o.template == "" && s.config.Template != nil {
 		o.template = s.config.Template(o.name)
 	}

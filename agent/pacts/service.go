@@ -64,6 +64,8 @@ type Config struct {
 	JoinHub func(context.Context, agenttoken.Token) (string, error)
 	// Template returns the template of the agent's system in a pact, for its invitations. It may be nil.
 	Template func(crdt.Pact) string
+	// CheckInvitation returns an error if a pact must not get a further member. It may be nil.
+	CheckInvitation func(crdt.Pact) error
 	// EraseData deletes the agent's local data of a pact that is no longer active.
 	EraseData func(context.Context, crdt.Pact) error
 	// FindMisfits returns the systems whose binding files do not fit the terms. Nil means none.

@@ -110,6 +110,8 @@ type SupervisorConfig struct {
 	Services func(*http.ServeMux)
 	// Problems returns those of other parts of the process, with their severities. It may be nil.
 	Problems func() []*adminv1.Problem
+	// Started is called with the active pacts whenever an agent has started, which follows each change of them. It may be nil.
+	Started func([]*pact.Pact)
 
 	// WatchInterval is the time between checks of the files; 0 means half a second.
 	WatchInterval time.Duration
@@ -490,6 +492,9 @@ func (s *Supervisor) run(ctx context.Context, a *Agent) error {
 	select {
 	case <-a.Started:
 		s.auditFirstStart(c)
+		if s.config.Started != nil {
+			s.config.Started(c.Pacts)
+		}
 		s.agent, s.builder = a, a.Next
 		s.gate.open(admin.Handler(a.API), a.Handler(c.Metrics.(prometheus.Gatherer)))
 		if s.rejected.Load() == nil && s.isChangeDue() { // a pact has changed while the previous agent was stopping

@@ -91,7 +91,7 @@ func (set *Systems) Problems() (all []*adminv1.Problem) {
 			Command: command,
 		})
 	}
-	return all
+	return append(all, ownerQuestions(set)...)
 }
 
 func (set *Systems) newVersion(b *binding.Binding) *journal.BindingVersion {

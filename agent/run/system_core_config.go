@@ -116,18 +116,34 @@ type bindingIndex struct {
 	active []*binding.Binding
 	byType map[crdt.Type][]*binding.Header
 	tables map[string]bool // whether each configured system is a table
-	// withinCompany is the result of binding.WithinCompany.
+	owners binding.Owners
+	// withinCompany and otherOwners have the results of binding.Owners.WithinCompany and OthersIn.
 	withinCompany map[crdt.Pact]bool
+	otherOwners   map[crdt.Pact][]crdt.Site
 }
 
 func indexBindings(set *Systems) bindingIndex {
-	tables := map[string]bool{}
-	var headers []*binding.Header
-	for _, c := range set.Configured {
-		tables[c.Name] = c.Object != nil && c.Object.Capabilities().Table
-		headers = append(headers, c.BindingHeader())
+	all := bindingIndex{
+		active: set.activeBindings(), byType: set.configuredByType(false), tables: map[string]bool{},
+		owners: ownersOf(set), otherOwners: map[crdt.Pact][]crdt.Site{},
 	}
-	return bindingIndex{set.activeBindings(), set.configuredByType(false), tables, binding.WithinCompany(headers, set.config.Pacts)}
+	for _, c := range set.Configured {
+		all.tables[c.Name] = c.Object != nil && c.Object.Capabilities().Table
+	}
+	headers := headersOf(set)
+	all.withinCompany = all.owners.WithinCompany(headers, set.config.Pacts)
+	for _, p := range set.config.Pacts {
+		all.otherOwners[p.Name] = all.owners.OthersIn(headers, p.Name)
+	}
+	return all
+}
+
+// companyOf returns model.System.Company for a binding of the site.
+func (all bindingIndex) companyOf(h *binding.Header, site crdt.Site) crdt.Site {
+	if len(all.otherOwners[h.Pact()]) == 0 {
+		return ""
+	}
+	return cmp.Or(all.owners.Other(h.Connection()), site)
 }
 
 // isAmongTables returns model.System.AmongTables for the binding b of the pact's view p. If this agent has no other
@@ -156,7 +172,7 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 	if schema != nil {
 		caps.Audience, columns = connectors.AudienceOf(caps, *schema), schema.Columns
 	}
-	bound := set.neighborsOf(s, all.withinCompany)
+	bound := set.neighborsOf(s, all)
 	b = binding.WithoutSharingLabels(b, bound)
 	limits := map[model.BrakeKind]int{}
 	for kind, limit := range b.Brakes() {
@@ -202,8 +218,8 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 		HasMatch: b.Match() != "", ReadOnly: !writable || binding.IsOnlyRead(b, &caps),
 		ChildrenFollow: binding.SharesChildren(b), HideRequester: binding.HidesRequester(b),
 		Commands: notes.TakesCommands(caps, b.Notes()), LinkFrom: b.Notes().LinkFrom, CommentMark: binding.CommentMark(b), Derived: binding.Derived(b),
-		Role: b.Role(), Addressees: addresseesOf(b, neighbors, c.Site, c.Pact(b.Pact()), set.Configured), KeepsDeletes: !b.SendsDeletes(),
-		AmongTables: all.isAmongTables(b, s.Pact), WithinCompany: all.withinCompany[b.Pact()],
+		Role: b.Role(), Addressees: addresseesOf(set, b, neighbors, all), KeepsDeletes: !b.SendsDeletes(),
+		AmongTables: all.isAmongTables(b, s.Pact), WithinCompany: all.withinCompany[b.Pact()], Company: all.companyOf(&b.Header, c.Site),
 		RestoresEdits: binding.RestoresEdits(&b.Header), RestoresDeletes: binding.RestoresDeletes(&b.Header) && caps.Table,
 		HasReplica: all.hasReplica(b), Columns: columns, Retyped: retypedFields(s.Pact, b, columns),
 	}
@@ -228,32 +244,41 @@ func titleOf(s *spec.System) string {
 
 // neighborsOf returns the current bindings of a system's neighbors. One that does not run yet counts too,
 // because it will share the records that match when it starts.
-func (set *Systems) neighborsOf(s *System, withinCompany map[crdt.Pact]bool) (all []binding.Neighbor) {
+func (set *Systems) neighborsOf(s *System, index bindingIndex) (all []binding.Neighbor) {
 	for _, n := range s.config.Neighbors {
 		if running := set.Running[n.System()]; running != nil {
 			n.Header = &running.Binding.Header
 		}
-		n.Partners = binding.CountPartners(withinCompany, n.Pact(), s.Pact.Name)
+		n.Partners = binding.CountPartners(index.withinCompany, n.Pact(), s.Pact.Name)
+		n.ToOtherOwner = len(index.otherOwners[s.Pact.Name]) > 0
 		all = append(all, n)
 	}
 	return all
 }
 
 // addresseesOf returns model.System.Addressees. Only a desk has any, because no internal text is meant for a customer.
-func addresseesOf(b *binding.Binding, neighbors []model.Neighbor, self crdt.Site, p *pact.Pact, systems []spec.System) []string {
+func addresseesOf(set *Systems, b *binding.Binding, neighbors []model.Neighbor, index bindingIndex) []string {
 	if b.Role() != model.RoleDesk || !b.Notes().Commands {
 		return nil
 	}
-	all := []string{string(p.Name)}
+	p := set.config.Pact(b.Pact())
+	all := append([]string{string(p.Name)}, lists.Strings(index.otherOwners[p.Name])...)
 	for _, site := range p.Members {
-		if site != self {
+		if site != set.config.Site {
 			all = append(all, string(site))
 		}
 	}
-	for _, other := range systems {
-		if len(p.Members) == 1 && other.BindingHeader().Pact() == p.Name && other.Name != b.System() {
-			name, _, _ := strings.Cut(other.Name, model.RouteSeparator)
-			all = append(all, strings.ToLower(name), strings.ToLower(titleOf(&other)))
+	for _, other := range set.Configured {
+		if len(p.Members) > 1 || other.BindingHeader().Pact() != p.Name || other.Name == b.System() {
+			continue
+		}
+		name, _, _ := strings.Cut(other.Name, model.RouteSeparator)
+		all = append(all, strings.ToLower(name))
+		// The name of a product stands only for one of the company's own systems, and a system with that very name comes first.
+		title := strings.ToLower(titleOf(&other))
+		isTaken := slices.ContainsFunc(set.Configured, func(s spec.System) bool { return s.Name == title && s.Connection != b.Connection() })
+		if index.owners.Other(other.Connection) == "" && !isTaken {
+			all = append(all, title)
 		}
 	}
 	if !slices.ContainsFunc(neighbors, func(n model.Neighbor) bool { return n.Role == model.RoleDesk && !n.Apart }) {
@@ -320,6 +345,7 @@ func (set *Systems) sourceOf(s *System, addresses map[string]string, byType map[
 		Role: string(b.Role()), PassTo: lists.Strings(b.PassTo()),
 		Partners: lists.Strings(lists.Without(slices.Concat(s.Pact.Members, s.Pact.Former), func(site crdt.Site) bool { return site == set.config.Site })),
 	}
+	source.Partners = append(source.Partners, lists.Strings(ownersOf(set).OthersIn(byType[b.Record()], b.Pact()))...)
 	if s.Capabilities().Table { // each table has its own keys
 		account = append(account, scope)
 	}

@@ -90,6 +90,7 @@ func LoadSystems(c *spec.Config, db store.Store) (*Systems, error) {
 
 // selectSystems adds each configured system to set.Running or set.stopped.
 func (set *Systems) selectSystems(tx store.Tx) error {
+	withinCompany := ownersOf(set).WithinCompany(headersOf(set), set.config.Pacts)
 	for _, c := range set.config.Systems {
 		if c.IsDeferred() {
 			set.stopped = append(set.stopped, stoppedSystem{name: c.Name, header: c.BindingHeader()}) // set.unloaded has the reason
@@ -99,6 +100,9 @@ func (set *Systems) selectSystems(tx store.Tx) error {
 		b, why, err := set.loadBinding(tx, s)
 		if err != nil {
 			return err
+		}
+		if reason := findUnseparable(&c, withinCompany); reason != "" && b != nil {
+			b, why = nil, reason
 		}
 		if b == nil {
 			level := slog.LevelWarn

@@ -43,8 +43,10 @@ type ticket struct {
 	shadow  *shadow.Record // nil if it is not linked
 	other   wording.Side   // with which the binding syncs
 	// names has the words by which a command can mean this binding. The first is the one to suggest.
-	names  []string
-	reason string // for the audit log
+	names []string
+	// products has those of names that only name the product on the other side.
+	products []string
+	reason   string // for the audit log
 }
 
 // isShareable reports whether the ticket satisfies the binding's match, or would with a label that staff may add.
@@ -86,10 +88,7 @@ func (s *RecordService) RunCommand(ctx context.Context, system string, rec *conn
 		tickets = escalations
 	}
 	if c.Argument != "" {
-		tickets = slices.DeleteFunc(tickets, func(t *ticket) bool {
-			return !slices.ContainsFunc(t.names, func(name string) bool { return strings.EqualFold(name, c.Argument) })
-		})
-		if len(tickets) == 0 {
+		if tickets = namedBy(tickets, c.Argument); len(tickets) == 0 {
 			return wording.UnknownSide(c.Name, c.Argument), nil
 		}
 	}
@@ -112,6 +111,17 @@ func (s *RecordService) RunCommand(ctx context.Context, system string, rec *conn
 	return s.runSync(ctx, affected[0])
 }
 
+// namedBy returns the tickets of the syncs that a word in a command means. A name comes before a product, so that "jira" keeps its
+// meaning when a second Jira is added to a system with that name.
+func namedBy(tickets []*ticket, word string) []*ticket {
+	isWord := func(name string) bool { return strings.EqualFold(name, word) }
+	all := lists.Filter(tickets, func(t *ticket) bool { return slices.ContainsFunc(t.names, isWord) })
+	if exact := lists.Without(all, func(t *ticket) bool { return slices.ContainsFunc(t.products, isWord) }); len(exact) > 0 {
+		return exact
+	}
+	return all
+}
+
 // escalationsOf returns the tickets of the syncs that /link and a bare /escalate mean: those that escalate from this
 // desk, or else all that are not with a customer. A customer chooses its own numbers, and must never get a ticket by them.
 func escalationsOf(tickets []*ticket) []*ticket {
@@ -123,8 +133,7 @@ func escalationsOf(tickets []*ticket) []*ticket {
 // chooseSide answers a command that must name the sync of one of tickets.
 func chooseSide(c notemark.Command, tickets []*ticket) string {
 	return wording.ChooseSide(c.Name, lists.Map(tickets, func(t *ticket) string {
-		isAmbiguous := slices.ContainsFunc(tickets, func(other *ticket) bool { return other != t && slices.Contains(other.names, t.names[0]) })
-		if isAmbiguous {
+		if named := namedBy(tickets, t.names[0]); len(named) > 1 || named[0] != t {
 			return string(t.system.Pact.Name)
 		}
 		return t.names[0]
@@ -157,7 +166,8 @@ func (s *RecordService) ticketsOf(ctx context.Context, system string, rec *conne
 			}
 			t.rec = &read
 		}
-		t.other, t.names = wording.Sides(s.Engine.Core().OtherSides(name)), s.namesOf(t.system)
+		t.other = wording.Sides(s.Engine.Core().OtherSides(name))
+		t.names, t.products = s.namesOf(t.system)
 		if t.shadow, err = Read(s.Env, func(tx store.Tx) (*shadow.Record, error) { return LinkedShadow(tx, name, rec.Key) }); err != nil {
 			return nil, err
 		}
@@ -169,8 +179,9 @@ func (s *RecordService) ticketsOf(ctx context.Context, system string, rec *conne
 	return all, nil
 }
 
-// namesOf returns ticket.names: the other members of a system's pact or else the agent's other systems in it, and the pact itself.
-func (s *RecordService) namesOf(system *System) (names []string) {
+// namesOf returns ticket.names and ticket.products. The names are those of the other members of a system's pact, or else of the
+// agent's other systems in it and their owners, and that of the pact itself.
+func (s *RecordService) namesOf(system *System) (names, products []string) {
 	for _, site := range system.Pact.Members {
 		if site != s.Site && site != model.UnnamedSite {
 			names = append(names, string(site))
@@ -181,13 +192,16 @@ func (s *RecordService) namesOf(system *System) (names []string) {
 		if len(system.Pact.Members) > 1 || other.Name == system.Name || slices.Contains(systems[system.Name].Peers, other.Name) {
 			continue
 		}
-		if title := strings.ToLower(systems[other.Name].Title); title != "" && !strings.Contains(title, " ") {
-			names = append(names, title)
-		}
 		name, _, _ := strings.Cut(other.Name, model.RouteSeparator)
+		switch company, title := systems[other.Name].Company, strings.ToLower(systems[other.Name].Title); {
+		case company != "" && company != model.UnnamedSite:
+			names = append(names, string(company))
+		case title != "" && title != name && !strings.Contains(title, " "):
+			names, products = append(names, title), append(products, title)
+		}
 		names = append(names, name)
 	}
-	return append(names, string(system.Pact.Name))
+	return append(names, string(system.Pact.Name)), products
 }
 
 // runEscalate shares a ticket, or replaces its deleted copy. It shares no ticket that staff could not share by adding a label,
@@ -505,7 +519,8 @@ func (s *RecordService) runLink(ctx context.Context, tickets []*ticket, number s
 // offerOwnRecord shares the record with a number in the site's own systems behind a desk, which share theirs only on
 // request. The desk creates no copy of it. The gate still refuses a restricted record.
 func (s *RecordService) offerOwnRecord(ctx context.Context, t *ticket, number string) error {
-	if t.binding.Role() != model.RoleDesk || len(t.system.Pact.Members) > 1 || t.shadow != nil {
+	hasPartner := len(t.system.Pact.Members) > 1 || s.Engine.Core().Systems[t.system.Name].Company != ""
+	if t.binding.Role() != model.RoleDesk || hasPartner || t.shadow != nil {
 		return nil
 	}
 	for _, team := range s.systemsLike(t.system) {

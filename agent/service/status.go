@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/feed"
@@ -145,7 +146,10 @@ func (h *Hub) status() *adminv1.UplinkStatus {
 func (s *StatusService) connectionStatus(c ConnectionState) *adminv1.ConnectionStatus {
 	status := &adminv1.ConnectionStatus{Connection: c.Name, Webhooks: s.Webhooks.Status(c.Name), KeptLog: c.KeptLog.Load()}
 	if f := c.Gate.Failure(); f != nil {
-		status.AuthFailure = &adminv1.CallFailure{At: timestamppb.New(f.Since), Code: "system.unauthenticated", Message: describeAuthFailure(f)}
+		status.AuthFailure = &adminv1.CallFailure{At: timestamppb.New(f.Since), Code: admin.CodeAuthFailed, Message: describeAuthFailure(f)}
+		if f.OtherTenant {
+			status.AuthFailure.Code, status.AuthFailure.Message = admin.CodeOtherTenant, f.Message
+		}
 	}
 	if c.Quota != nil {
 		if q, known := c.Quota.Quota(); known {

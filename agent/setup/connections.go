@@ -26,6 +26,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/connectors/kit/tenant"
 	"github.com/entente-sync/entente/connectors/kit/transport"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -91,6 +92,8 @@ func (s *Service) describeConnection(files *config.AgentFiles, name string) (*ad
 	}
 	_, info.HasSecret = lookup(files.Document, name, keySecretFile)
 	info.ScopeTitles = knownTitles(files, name, spec)
+	known, _ := tenant.Stored(stateOf(files, name)) // the connection's calls report a state that cannot be read
+	info.TenantId, info.TenantName = known.ID, known.Name
 	info.UsesLogin = info.Settings[keyMethod] == string(connectors.AuthAuthorizationCode)
 	info.HasLogin = info.UsesLogin && auth.LoginID(connectors.Env{State: stateOf(files, name)}) != ""
 	for _, b := range files.Bindings {
@@ -122,6 +125,10 @@ type connectionChange struct {
 	redirected bool
 	// from and to are the targets before and after the change.
 	from, to target
+	// isUnused means that no sync has started with the connection, so that it may change its tenant.
+	isUnused bool
+	// tenant is the value of tenant.StateKey after the change; see trialState.
+	tenant   []byte
 	problems problems
 }
 
@@ -207,8 +214,10 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 	}
 	maps.Copy(next, given)
 	next[keyMethod] = method.Method
+	started := lists.Without(old.Systems, func(system string) bool { return files.AwaitStart[system] })
+	c.isUnused = len(started) == 0
 	if c.to = targetOf(c.spec, next); !req.SameSystem {
-		c.requireSameSystem(files, old.Systems)
+		c.requireSameSystem(started)
 	}
 	switch {
 	case method.SecretLabel == "":
@@ -333,6 +342,11 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 			return nil, err
 		}
 	}
+	if c.isUnused && !isRepeated {
+		if err := stateOf(files, c.name).Set(tenant.StateKey, c.tenant); err != nil {
+			return nil, writeError(err)
+		}
+	}
 	if err := s.replace(ctx, filepath.Base(s.config.File), files.Source, next); err != nil {
 		return nil, err
 	}
@@ -368,7 +382,11 @@ func (s *Service) loadChange(files *config.AgentFiles, c *connectionChange) ([]b
 	if c.redirected {
 		env.State = &connectors.MemoryState{} // without the stored login
 	}
-	return next, env, nil
+	if c.tenant = nil; !c.isUnused {
+		c.tenant, err = stateOf(files, c.name).Get(tenant.StateKey)
+	}
+	env.State = trialState{State: env.State, tenant: &c.tenant}
+	return next, env, err
 }
 
 // testChange tests a change with the results of loadChange. If a new address has no API, it may be that of a page, and
@@ -386,7 +404,7 @@ func (s *Service) testChange(ctx context.Context, files *config.AgentFiles, c *c
 			break
 		}
 		if result, err := test(ctx, c.spec, otherEnv); !lacksAPI(err) {
-			c.keys, c.to[keyURL] = other.keys, address
+			c.keys, c.tenant, c.to[keyURL] = other.keys, other.tenant, address
 			return otherText, result
 		}
 	}
@@ -492,7 +510,7 @@ func test(ctx context.Context, spec connectors.Spec, env connectors.Env) (*admin
 	if env.Auth.Method == connectors.AuthAuthorizationCode && auth.LoginID(env) == "" {
 		return skipped, nil
 	}
-	conn, err := spec.Open(env)
+	conn, err := tenant.Open(spec, env)
 	if err != nil {
 		return failedTest(spec, env, err), err
 	}
@@ -531,6 +549,8 @@ func failedTest(spec connectors.Spec, env connectors.Env, err error) *adminv1.Pr
 	case e != nil && e.Class == connectors.ClassUnavailable && e.Message != "" && (e.Err == nil || e.Hint != ""): // the connector knows the cause
 		message = strings.TrimSuffix(spec.Title+" cannot be reached: "+e.Message+"; "+e.Hint, "; ")
 	case e == nil:
+	case e.Field == tenant.Setting:
+		message, key = e.Message, keySecret
 	case e.Class == connectors.ClassInvalid && e.Status == 0 && e.Field != "": // see connectors.BadSetting
 		message, key = message+": "+e.Message, e.Field
 	case lacksAPI(err) && strings.HasPrefix(env.URL, "http"):
@@ -593,8 +613,10 @@ func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConne
 	s.config.Audit.RecordCaller(ctx, "system removed", "", append([]any{"connection", req.Name}, old.details("old ")...)...)
 	secret, _ := lookup(files.Document, req.Name, keySecretFile)
 	s.removeUnusedSecret(secret)
-	if err := stateOf(files, req.Name).Set(stateScopeTitles, nil); err != nil {
-		s.config.Runtime.Log.Warn("cannot delete the names of a removed system's projects", "error", err)
+	for _, key := range []string{stateScopeTitles, tenant.StateKey} {
+		if err := stateOf(files, req.Name).Set(key, nil); err != nil {
+			s.config.Runtime.Log.Warn("cannot delete the state of a removed system", "key", key, "error", err)
+		}
 	}
 	return &adminv1.RemoveConnectionResponse{}, s.logOut(files, req.Name)
 }

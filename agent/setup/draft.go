@@ -56,8 +56,10 @@ type DraftOptions struct {
 	SyncWith string
 	// OtherTypes are the record types of the site's other system in the pact, if that is known.
 	OtherTypes []crdt.Type
-	// WithinCompany means that the pact's other side is a system of this agent too.
+	// WithinCompany means that the pact's other side is a system of this agent and this company too.
 	WithinCompany bool
+	// OtherCompany is the company that owns that system, if the two systems belong to different companies.
+	OtherCompany crdt.Site
 	// PassThrough becomes the key pass_through of each binding, unless it is nil.
 	PassThrough *bool
 	// CRM is the connector whose objects the sync keeps as tables, or "". Both sides have it. SendDeletes then lets the
@@ -242,7 +244,7 @@ func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.
 	if err != nil {
 		return Draft{}, err
 	}
-	neighbors, withinCompany := n.Bindings, binding.WithinCompany(n.Bindings, n.Pacts)
+	neighbors, withinCompany := n.Bindings, n.Owners.WithinCompany(n.Bindings, n.Pacts)
 	d.neighbors, withinCompany[p.Name] = neighbors, d.opts.WithinCompany
 	out, err := d.generate(ctx, &subject, p)
 	var chains []string
@@ -257,23 +259,12 @@ func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.
 		if same := config.FindDuplicate(d.Spec, h, neighbors, p); same != nil && same.System() != h.System() {
 			out.Duplicate = same.File()
 		}
-		if other := findUnseparable(d.Spec, h, neighbors, withinCompany); other != nil {
-			return out, optionErrorf("from", "these people also sync with a partner in %s, and only one of the two syncs follows a lead through its conversion, "+
-				"so one partner's edits could reach the other; use the same kind of sync for both partners", other.Pact())
+		if other := config.FindUnseparable(d.Spec, h, neighbors, withinCompany); other != nil {
+			return out, optionErrorf("from", "%s", binding.DescribeUnseparable(other))
 		}
 	}
 	out.Warnings = append(out.Warnings, lists.SortedSet(chains)...)
 	return out, err
-}
-
-// findUnseparable returns one of others whose partner the agent could not keep apart from the partner of h, or nil. The
-// agent recognizes a record of two syncs by its key. But in a sync of people, a Salesforce contact keeps the key of the
-// lead that it was converted from, while a sync of the object Contact knows it by its own.
-func findUnseparable(spec connectors.Spec, h *binding.Header, others []*binding.Header, withinCompany map[crdt.Pact]bool) *binding.Header {
-	return lists.Find(others, func(other *binding.Header) bool {
-		return config.SharesRecords(spec, h, other) && binding.CountPartners(withinCompany, h.Pact(), other.Pact()) == 2 &&
-			h.Scope()["with_leads"] != other.Scope()["with_leads"]
-	})
 }
 
 // IsListed reports whether one of the listed paths names the existing file or its directory.

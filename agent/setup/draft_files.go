@@ -73,7 +73,7 @@ func (r *Draft) sendAllFiles() error {
 // chooseFiles lets a tracker send its loose files if they stay among the company's staff, and otherwise offers that. A help
 // desk is always asked, because its staff attach files for internal notes every day.
 func chooseFiles(c *proposal) error {
-	isClosed := len(c.sides) == 2 && c.req.Partner == "" && c.agreement == nil // no other system gets the files
+	isClosed := len(c.sides) == 2 && c.req.Partner == "" && c.agreement == nil && !hasOtherOwner(c) // no other company gets the files
 	for i, one := range c.sides {
 		facts := one.file.files
 		switch {

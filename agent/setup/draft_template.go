@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
@@ -143,7 +142,7 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 	}
 	b := &out.Binding
 	e := templateEditor{
-		binding: b, partner: partnerOf(p, d.Site), label: d.opts.Label, hasMatch: d.opts.Match != "",
+		binding: b, partner: cmp.Or(d.opts.OtherCompany, partnerOf(p, d.Site)), label: d.opts.Label, hasMatch: d.opts.Match != "",
 		terms: p, schema: d.subject.Schema, caps: d.subject.Capabilities, audience: connectors.AudienceOf(d.subject.Capabilities, d.subject.Schema),
 		target: string(p.Name),
 	}
@@ -152,8 +151,7 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 	}
 	for _, h := range d.neighbors {
 		if h.Connection() == d.Name && h.Pact() != p.Name {
-			_, source := h.Source()
-			e.otherSyncs = append(e.otherSyncs, bindingfile.Node(string(source), "match").AsText())
+			e.otherSyncs = append(e.otherSyncs, h)
 		}
 	}
 	switch t := d.template; {
@@ -222,8 +220,8 @@ func (d *Source) check(text []byte, p *pact.Pact) []yamlfile.Finding {
 type templateEditor struct {
 	binding *scaffold.Binding
 	partner crdt.Site
-	// otherSyncs has the match of each binding of the connection for another pact, and target tells this one from them.
-	otherSyncs []string
+	// otherSyncs has the connection's bindings for other pacts, and target tells this one from them.
+	otherSyncs []*binding.Header
 	target     string
 	notes      []string
 	terms      *pact.Pact
@@ -400,7 +398,7 @@ func (e *templateEditor) has(path ...string) bool {
 func (e *templateEditor) shareByLabel(label string) string {
 	local := e.local("labels")
 	// Two syncs with one label would both get every ticket, although staff mean one of them.
-	if e.label == "" && local != "" && !e.hasMatch && slices.ContainsFunc(e.otherSyncs, func(text string) bool { return strings.Contains(text, strconv.Quote(label)+" in ") }) {
+	if e.label == "" && local != "" && !e.hasMatch && slices.ContainsFunc(e.otherSyncs, func(h *binding.Header) bool { return h.SharesBy(label) }) {
 		own := label + "-" + e.target
 		e.notes, label = append(e.notes, fmt.Sprintf("another sync has the label %s, so this one shares the tickets with the label %s", label, own)), own
 	}

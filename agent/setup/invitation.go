@@ -71,7 +71,7 @@ func (g *generated) describeEffects(ctx context.Context, s *Source, p *pact.Pact
 				g.Notes = append(g.Notes, notice)
 			}
 		}
-		if notice := one.HiddenFilesNotice(caps[i]); notice != "" {
+		if notice := one.Checks().HiddenFilesNotice(caps[i]); notice != "" {
 			g.Notes = append(g.Notes, notice)
 		}
 		g.Notes = append(g.Notes, matchCautions(one, p.ViewFor(one.Record()), s.Site)...)

@@ -19,7 +19,7 @@ import (
 // wants its products, stock and contacts to be the same in all of its systems. That is not so for tickets, for the orders of
 // two stores, or for private calendars.
 func choosePassing(c *proposal) {
-	if len(c.terms.Members) > 1 || c.req.Partner != "" {
+	if len(c.terms.Members) > 1 || c.req.Partner != "" || hasOtherOwner(c) {
 		return
 	}
 	setting := c.req.PassThrough
@@ -34,11 +34,9 @@ func choosePassing(c *proposal) {
 // checkPassing refuses two new sides that close a ring of syncs, and otherwise notes the syncs to which their changes pass.
 // bindings include the new ones.
 func checkPassing(c *proposal, bindings []*binding.Header) {
-	specOf := func(h *binding.Header) connectors.Spec { // a binding need not name its connector
-		return c.runtime().Specs[c.files.Document.Node(yamlfile.Join("/connections", h.Connection())).Child("connector").AsText()]
-	}
+	specOf := func(h *binding.Header) connectors.Spec { return c.specOf(c.files, h) }
 	pacts := knownPacts(c)
-	if ring := config.FindRing(bindings, pacts, specOf); ring != nil {
+	if ring := config.FindRing(bindings, pacts, c.files.Owners, specOf); ring != nil {
 		c.rejectf(0, "", "%s; %s", ring, ring.Advice())
 		return
 	}
@@ -48,7 +46,7 @@ func checkPassing(c *proposal, bindings []*binding.Header) {
 		}
 		return h.Connection()
 	}
-	withinCompany := binding.WithinCompany(bindings, pacts)
+	withinCompany := c.files.Owners.WithinCompany(bindings, pacts)
 	for i, one := range c.sides {
 		var beyond []string
 		for _, neighbor := range c.files.Bindings {
@@ -79,14 +77,10 @@ func checkPassing(c *proposal, bindings []*binding.Header) {
 
 // knownPacts returns the terms of each pact that has bindings, and those of the change.
 func knownPacts(c *proposal) []*pact.Pact {
-	all := []*pact.Pact{c.terms}
-	for _, h := range c.files.Bindings {
-		if slices.ContainsFunc(all, func(p *pact.Pact) bool { return p.Name == h.Pact() }) {
-			continue
-		}
-		if p, _ := c.config.Pacts.Terms(h.Pact()); p != nil {
-			all = append(all, p)
-		}
-	}
-	return all
+	return append(lists.Without(c.pactsOf(c.files.Bindings), func(p *pact.Pact) bool { return p.Name == c.terms.Name }), c.terms)
+}
+
+// specOf returns the connector of a binding, which need not name it.
+func (s *Service) specOf(files *config.AgentFiles, h *binding.Header) connectors.Spec {
+	return s.runtime().Specs[files.Document.Node(yamlfile.Join("/connections", h.Connection())).Child("connector").AsText()]
 }

@@ -63,7 +63,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 	results := compile(files, p)
 	timeouts := map[string]error{} // by connection, so that a system that hangs is awaited only once
 	s, pairs := newSampler(c), formerPairs{}
-	withinCompany := binding.WithinCompany(files.Bindings, knownPacts(c))
+	withinCompany := files.Owners.WithinCompany(files.Bindings, knownPacts(c))
 	ctx = sqlkit.WithMemo(ctx)
 	defer s.close()
 	for i, h := range headers {
@@ -138,16 +138,17 @@ func (s sampler) sample(ctx context.Context, pairs formerPairs, out *adminv1.Set
 	if _, ok := object.(connectors.Source); !ok {
 		return nil
 	}
+	leavesCompany := len(s.bindingsOfPact()) == 1 || len(s.files.Owners.OthersIn(s.files.Bindings, b.Pact())) > 0
 	for _, rule := range b.CollectionRules() {
 		if notice := rule.UnstoredNotice(object.Capabilities()); notice != "" {
 			resp.Warnings = append(resp.Warnings, "In "+out.System+", "+notice+".")
 		}
 		// Within one company, everybody who gets a comment is a colleague.
-		if notice := rule.InternalNotice(object.Capabilities()); notice != "" && len(s.bindingsOfPact()) == 1 && slices.Contains(out.Sends, string(rule.Name)) {
+		if notice := rule.InternalNotice(object.Capabilities()); notice != "" && leavesCompany && slices.Contains(out.Sends, string(rule.Name)) {
 			resp.Warnings = append(resp.Warnings, "Before you share the "+string(rule.Name)+" of "+out.System+": "+notice+".")
 		}
 	}
-	if notice := b.HiddenFilesNotice(object.Capabilities()); notice != "" {
+	if notice := b.Checks().HiddenFilesNotice(object.Capabilities()); notice != "" {
 		resp.Warnings = append(resp.Warnings, "In "+out.System+", "+notice+".")
 	}
 	b, findings := fit(b, object, system.schema)

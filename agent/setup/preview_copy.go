@@ -96,7 +96,7 @@ func moveToFront[T any](list []T, isFirst func(T) bool) []T {
 
 // hasPartner reports whether the sync's other side is another company, which may not have joined yet.
 func (p *copyPreview) hasPartner() bool {
-	return !binding.WithinCompany(p.files.Bindings, []*pact.Pact{p.terms})[p.terms.Name]
+	return !p.files.Owners.WithinCompany(p.files.Bindings, []*pact.Pact{p.terms})[p.terms.Name]
 }
 
 // originates reports whether the other side gets copies of a system's own records, without an operator's request.

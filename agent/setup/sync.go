@@ -87,6 +87,7 @@ func (c *proposal) readSides(ctx context.Context) error {
 		c.sides = append(c.sides, one)
 		c.reject(i, rejected)
 	}
+	readOwners(c)
 	return nil
 }
 
@@ -286,6 +287,7 @@ func (c *proposal) generateFiles(ctx context.Context) error {
 			return nil
 		}
 	}
+	checkOwners(c, others)
 	checkPassing(c, others)
 	return nil
 }

@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/connectors/kit/tenant"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
@@ -59,14 +59,36 @@ func (t target) details(prefix string) (all []any) {
 
 // requireSameSystem adds a problem if a change gives started systems another target. Their links would
 // pair the partner's records with whichever records have the same keys there.
-func (c *connectionChange) requireSameSystem(files *config.AgentFiles, systems []string) {
-	started := lists.Without(systems, func(system string) bool { return files.AwaitStart[system] })
+func (c *connectionChange) requireSameSystem(started []string) {
 	if len(started) == 0 || maps.Equal(c.from, c.to) {
 		return
 	}
 	c.problems.add(keySameSystem, "the records of %s are already synced with these settings. If the new address or account leads to "+
 		"other records, such as those of a test copy, they overwrite the records on the other side at once. Confirm that it is the same "+
 		"system, or else connect it as a new one", strings.Join(started, ", "))
+}
+
+// trialState is the state with which a change is tested. It keeps the tenant in memory, because the change may not be saved.
+type trialState struct {
+	connectors.State
+	tenant *[]byte
+}
+
+// Get implements connectors.State.
+func (s trialState) Get(key string) ([]byte, error) {
+	if key == tenant.StateKey {
+		return *s.tenant, nil
+	}
+	return s.State.Get(key)
+}
+
+// Set implements connectors.State.
+func (s trialState) Set(key string, value []byte) error {
+	if key == tenant.StateKey {
+		*s.tenant = value
+		return nil
+	}
+	return s.State.Set(key, value)
 }
 
 // recordTest writes the audit log, because a test calls an address that the caller has chosen.

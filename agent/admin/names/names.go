@@ -183,7 +183,9 @@ func (n *Names) Subject(p *adminv1.Problem) string {
 
 // isAboutConnection is needed because a system may have the ID of a connection, even of one that it does not use.
 func isAboutConnection(p *adminv1.Problem) bool {
-	return slices.Contains([]string{admin.CodeAuthFailed, admin.CodeQuotaLow, admin.CodeWebhookUnregistered, admin.CodeClockSkew}, p.Code) ||
+	return slices.Contains([]string{
+		admin.CodeAuthFailed, admin.CodeOtherTenant, admin.CodeOwnerUnknown, admin.CodeQuotaLow, admin.CodeWebhookUnregistered, admin.CodeClockSkew,
+	}, p.Code) ||
 		strings.HasPrefix(p.Code, "system.") && slices.Contains([]string{"read", "write", "log"}, p.Instance)
 }
 

@@ -94,6 +94,9 @@ func newPlaces(connections []*adminv1.ConnectionInfo, mappings []*adminv1.Mappin
 // title returns the name of a project in a connection, or that of the connection if project is empty.
 func (all *places) title(connection, project string) string {
 	name := all.products[connection] + " " + project
+	if owner := all.connections[connection].GetSettings()["owner"]; owner != "" && owner != "own" {
+		return withRemark(strings.TrimSpace(name), wording.Title(owner))
+	}
 	if project != "" && len(all.users[name]) == 1 {
 		return name
 	}

@@ -386,11 +386,11 @@ func emitNewEntry(p *Planner, l *collectionCtx, c *connectors.Entry, problem *mo
 // entryValue returns the value of the shared entry for c: the given content, plus the parent record, the author and the time at.
 func entryValue(p *Planner, rule model.CollectionRule, c *connectors.Entry, content map[string]value.Value, at time.Time) value.Value {
 	who, _ := authorAndText(p, rule, c)
-	author := map[string]value.Value{"name": value.Text(who.Name), "source": value.Text(p.Sys.Title)}
+	author := map[string]value.Value{"name": value.Text(who.Name), "source": value.Text(p.Sys.SourceName())}
 	isRelayed := who.Side.Name != ""
-	// A comment that is passed on from another sync names its source only in a pact with one member, because a partner must not
+	// A comment that is passed on from another sync names its source only within one company, because a partner must not
 	// learn the name of another partner.
-	if isRelayed && len(p.Pact.Members) == 1 {
+	if isRelayed && len(p.Pact.Members) == 1 && p.Sys.Company == "" {
 		author["source"] = value.Text(who.Side.Name)
 	}
 	if who.Customer || isRelayed && p.IsCustomersTicket() {

@@ -24,7 +24,8 @@ func cameFromHere(p *Planner, e *entry) bool {
 	if e.site != p.Config.Site || e.system != "" {
 		return e.site == p.Config.Site && e.system == p.System
 	}
-	return p.Sys.Capabilities.IsHelpDesk() && e.author.Side == p.Config.SideOf(e.site, "", p.Sys.Title)
+	isSource := func(name string) bool { return e.author.Side == p.Config.SideOf(e.site, "", name) }
+	return p.Sys.Capabilities.IsHelpDesk() && (isSource(p.Sys.SourceName()) || isSource(p.Sys.Title)) // the system may have got its owner since
 }
 
 // hasByline reports whether the text of c has the line that names the author of a copy, and one of the sync's other sides. The

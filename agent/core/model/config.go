@@ -97,7 +97,10 @@ type System struct {
 	Neighbors []Neighbor
 	// WithinCompany is true if the pact has never had a partner, and its other side is a system of this agent.
 	WithinCompany bool
-	Role          Role
+	// Company is the company that owns the system, if the pact syncs a system in which another company has given the agent an
+	// account. Otherwise it is "".
+	Company crdt.Site
+	Role    Role
 	// Addressees lists the words that address this system after the command /escalate, in lower case. It includes "" if the
 	// command without a word addresses this system.
 	Addressees []string

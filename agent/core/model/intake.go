@@ -53,12 +53,24 @@ const RouteSeparator = "--"
 // shown the name of its system instead.
 const UnnamedSite crdt.Site = "local"
 
+func isNamed(company crdt.Site) bool { return company != "" && company != UnnamedSite }
+
+// SourceName returns the name under which the other systems of the pact show what was written in s.
+func (s *System) SourceName() string {
+	if isNamed(s.Company) {
+		return wording.Title(string(s.Company))
+	}
+	return s.Title
+}
+
 // SideOf names a system for this site's users. A partner's system goes by the name of its company. title is
 // the system's System.Title, or "" if that is unknown.
 func (c *Config) SideOf(site crdt.Site, system, title string) wording.Side {
 	switch {
 	case site != c.Site && site != UnnamedSite:
 		return wording.Company(string(site))
+	case site == c.Site && isNamed(c.Systems[system].Company):
+		return wording.Company(string(c.Systems[system].Company))
 	case site == c.Site:
 		title = cmp.Or(title, c.Systems[system].Title)
 	}

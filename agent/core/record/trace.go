@@ -209,8 +209,10 @@ func passesOn(t *txn.Txn, rc *plan.Context, trace *shadow.Trace, isRunning bool)
 			return n.Passes
 		}
 	}
-	// The ended sync has named this sync, or this sync escalates tickets and the ended sync did not.
-	return slices.Contains(trace.PassTo, string(rc.Pact.Name)) || rc.Sys.Role == model.RoleDesk && model.Role(trace.Role) != model.RoleDesk
+	// The ended sync has named this sync, or this sync escalates tickets and the ended sync did not. A former partner's data is not
+	// escalated to a system of another company.
+	escalates := rc.Sys.Role == model.RoleDesk && model.Role(trace.Role) != model.RoleDesk && (rc.Sys.Company == "" || len(trace.Partners) == 0)
+	return slices.Contains(trace.PassTo, string(rc.Pact.Name)) || escalates
 }
 
 // mayHavePartner reports whether a sync has a partner, or still waits for its other side.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/tenant"
 )
 
 // While the gate is closed, one call is let through as a probe at intervals that
@@ -37,6 +38,8 @@ type AuthFailure struct {
 	// Status is the HTTP status, or 0. Message is the connector's explanation.
 	Status  int
 	Message string
+	// OtherTenant means that the credentials work, but may lead to another tenant's records.
+	OtherTenant bool
 }
 
 // NewAuthGate returns an open gate. A change of secret causes a probe at once.
@@ -101,7 +104,7 @@ func (g *AuthGate) Report(err error) {
 func (g *AuthGate) close(err error) {
 	failure := AuthFailure{Since: time.Now()}
 	if e := (*connectors.Error)(nil); errors.As(err, &e) {
-		failure.Status, failure.Message = e.Status, e.Message
+		failure.Status, failure.Message, failure.OtherTenant = e.Status, e.Message, e.Field == tenant.Setting
 	}
 	if g.failure == nil {
 		g.opened, g.delay = make(chan struct{}), minProbeDelay

@@ -161,6 +161,8 @@ type Connection struct {
 	Connection connectors.Connection
 	// Address is the base URL of the system.
 	Address string
+	// Owner is the company that owns the system; see binding.Owners.
+	Owner crdt.Site
 	// Secret is the connection's credential. While authentication fails, a change of
 	// it causes a new attempt at once.
 	Secret connectors.Secret

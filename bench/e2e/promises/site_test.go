@@ -128,7 +128,7 @@ func (r *run) syncOwn(t template, a *system, kind string) *system {
 	r.Helper()
 	b := a.site.connect(kind)
 	r.addLinks(t, a, b)
-	args := append([]string{"sync", "create", a.name, b.name, "--template", t.name, "--yes"}, consent(a, b)...)
+	args := append([]string{"sync", "create", a.name, b.name, "--template", t.name, "--owner", b.name + "=own", "--yes"}, consent(a, b)...)
 	if a.has(contacts) || b.has(sink) || a.connection != "" { // it has several pacts, or no ready binding
 		args = append(args, "--kind", a.pact())
 	}

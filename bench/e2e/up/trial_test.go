@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -24,19 +23,7 @@ func (in *instance) addSystem(name string, c *day.Company) string {
 	in.t.Helper()
 	rig.WriteFile(in.t, filepath.Join(in.Dir, name+".txt"), c.Secret)
 	args := []string{"sync", "connect", name, "--connector", c.Connector, "--secret-file", name + ".txt"}
-	for pair := range slices.Chunk(c.Connect, 2) {
-		switch flag, value := pair[0], pair[1]; flag {
-		case "--auth":
-			args = append(args, "--set", "auth.method="+value)
-		case "--token-url":
-			args = append(args, "--set", "auth.token_url="+value)
-		case "--option":
-			args = append(args, "--set", "options."+value)
-		default:
-			args = append(args, flag, value)
-		}
-	}
-	in.Entente(args...)
+	in.Entente(append(args, c.Connect...)...)
 	for _, key := range []string{"project", "repository", "table", "sobject", "queue"} {
 		if value := c.Scope[key]; value != "" {
 			return name + ":" + value

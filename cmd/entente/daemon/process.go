@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/access"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // Options configures [Open].
@@ -32,6 +33,8 @@ type Options struct {
 	OwnHub OwnHub
 	// Tasks start once the store is open and the admin socket listens. An error stops the agent.
 	Tasks []func(context.Context) error
+	// Started is as in agent.SupervisorConfig.
+	Started func([]*pact.Pact)
 }
 
 // Process is an agent that is ready to run.
@@ -96,17 +99,18 @@ func Open(opts Options) (*Process, error) {
 	p.console = access.New(consoleConfig, p.Audit.Record, log)
 	p.Pacts, err = pacts.Open(pacts.Config{
 		Dir: dir, Identity: loaded.Credentials.Identity(), Former: loaded.Credentials.Former(), AtRest: loaded.Config.AtRest, Log: log,
-		Hub:         pacts.NewHub(func() ([]string, uplink.Dialer) { return p.Supervisor.Hub() }),
-		EraseData:   func(ctx context.Context, name crdt.Pact) error { return p.Supervisor.ErasePact(ctx, name) },
-		Template:    func(name crdt.Pact) string { return p.Supervisor.Template(name) },
-		FindMisfits: p.findMisfits, OwnHub: opts.OwnHub, JoinHub: p.joinHub,
+		Hub:             pacts.NewHub(func() ([]string, uplink.Dialer) { return p.Supervisor.Hub() }),
+		EraseData:       func(ctx context.Context, name crdt.Pact) error { return p.Supervisor.ErasePact(ctx, name) },
+		Template:        func(name crdt.Pact) string { return p.Supervisor.Template(name) },
+		CheckInvitation: func(name crdt.Pact) error { return p.files.CheckInvitation(name) },
+		FindMisfits:     p.findMisfits, OwnHub: opts.OwnHub, JoinHub: p.joinHub,
 	})
 	if err != nil {
 		return nil, err
 	}
 	tasks := []func(context.Context) error{p.runConsole, p.Pacts.Run, p.finishRemoval}
 	p.Supervisor = agent.NewSupervisor(agent.SupervisorConfig{
-		Setup: first, StartedBy: CurrentUser(), Loader: loader,
+		Setup: first, StartedBy: CurrentUser(), Loader: loader, Started: opts.Started,
 		Pacts: p.Pacts, Problems: p.problems, Services: p.mountServices, Tasks: append(tasks, opts.Tasks...),
 	})
 	return p, nil

@@ -1,6 +1,7 @@
 package display
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,9 @@ const (
 	TrackLinked = "track-linked"
 	// Busy is Copy for a calendar of which only the times may be seen.
 	Busy = "busy"
+	// Provider and Customer say what the company of the first system is to that of the second.
+	Provider = "provider"
+	Customer = "customer"
 )
 
 // FindTemplate returns the setup.Template of the first system and of the second, and whether the name is known.
@@ -34,20 +38,33 @@ func FindTemplate(name string) ([2]string, bool) {
 	sides, ok := map[string][2]string{
 		Escalate: {"escalate-from", "escalate-to"}, Mirror: {"mirror", "mirror"}, Copy: {"copy-from", "copy-to"},
 		Track: {"track-from", "track-to"}, TrackLinked: {"track-linked-from", "track-linked-to"}, Busy: {"busy-from", "copy-to"},
+		Provider: {"provider", "customer"}, Customer: {"customer", "provider"},
 	}[name]
 	return sides, ok
 }
 
 // DefaultTemplate returns the template for two systems and a built-in pact, and whether the second system takes its
 // first part. A help desk escalates to another system, so that no unrelated issue becomes a ticket.
-func DefaultTemplate(first, second *adminv1.ConnectorInfo, builtinName string) (name string, reversed bool) {
-	if builtinName == builtin.Ticket && first.HelpDesk != second.HelpDesk && len(first.Pacts) > 0 && len(second.Pacts) > 0 {
+func DefaultTemplate(first, second *adminv1.ConnectorInfo, builtinName string, areTwoCompanies bool) (name string, reversed bool) {
+	switch {
+	case first.WriteOnly || second.WriteOnly:
+		return Copy, first.WriteOnly
+	case builtinName == builtin.Ticket && areTwoCompanies: // each shares only the tickets that its staff choose
+		return Provider, second.HelpDesk && !first.HelpDesk
+	case builtinName == builtin.Ticket && first.HelpDesk != second.HelpDesk && len(first.Pacts) > 0 && len(second.Pacts) > 0:
 		return Escalate, second.HelpDesk
 	}
-	if first.WriteOnly || second.WriteOnly {
-		return Copy, first.WriteOnly
-	}
 	return Mirror, false
+}
+
+// OtherOwner returns the company that owns a connection's system, or "" unless that is another company. answer is what the user has just
+// said about that, or "".
+func OtherOwner(c *adminv1.ConnectionInfo, answer string) string {
+	owner := cmp.Or(strings.ToLower(answer), c.GetSettings()["owner"])
+	if owner == string(binding.Own) {
+		return ""
+	}
+	return owner
 }
 
 // Builtins returns the built-in pacts that fit all of the systems, beginning with the most likely. A system without

@@ -32,7 +32,8 @@ var sqlitePath = regexp.MustCompile(`(?i)^(?:sqlite:)?(.+\.(?:db3?|sqlite3?)|[./
 
 func newSyncConnect() *cobra.Command {
 	var agents selector
-	var others []string
+	var others, options []string
+	var allowPrivate bool
 	c := cmdutil.NewCommand("connect NAME", "Connect one of your systems",
 		`Test the account of a system, and save it as a connection of the running agent. Nothing is shared yet: give NAME to
 entente sync create, or to --from of entente sync invite or entente sync accept.
@@ -46,16 +47,28 @@ a certificate, a webhook, or an option that runs a program or names a path.`)
 		"url":            flags.String("url", "", "address of the system, or of any of its pages"),
 		"auth.username":  flags.String("username", "", "user name of its account"),
 		"auth.client_id": flags.String("client-id", "", "OAuth client ID of its account"),
+		"auth.method":    flags.String("auth", "", "way to sign in (default: the first that fits the user name and client ID)"),
+		"auth.auth_url":  flags.String("auth-url", "", "OAuth authorization endpoint (default: the vendor's)"),
+		"auth.token_url": flags.String("token-url", "", "OAuth token endpoint (default: the vendor's)"),
+		setup.KeyOwner:   flags.String("owner", "", "`COMPANY` that owns the system, or own; it also changes a system that is connected"),
 		"secret_file":    flags.String("secret-file", "", "file with its token or password; - is standard input"),
 	}
 	flags.StringArrayVar(&others, "set", nil, "any other setting as `KEY=VALUE`, such as poll=30s or options.deployment=datacenter; may be repeated")
+	flags.StringArrayVar(&options, "option", nil, "an option of the connector as `NAME=VALUE`; may be repeated")
+	flags.BoolVar(&allowPrivate, "allow-private", false, "allow the system's host name to resolve to a private address")
 	agents.addFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		settings := map[string]string{}
+		if allowPrivate {
+			settings["allow_private"] = "true"
+		}
+		for _, text := range options {
+			others = append(others, "options."+text)
+		}
 		for _, text := range others {
 			key, value, ok := strings.Cut(text, "=")
 			if !ok {
-				return render.Usagef("--set: write KEY=VALUE")
+				return render.Usagef("--set and --option: write KEY=VALUE")
 			}
 			settings[key] = value
 		}
@@ -69,11 +82,16 @@ a certificate, a webhook, or an option that runs a program or names a path.`)
 			return err
 		}
 		s, err := connect(agent, args[0], settings, false)
+		if err == nil && s.side.Owner != "" {
+			err = saveOwner(agent, s.side)
+		}
 		if err != nil {
 			return err
 		}
 		summary := "connected " + s.side.Connection
-		if s.wasConnected {
+		if s.wasConnected && s.side.Owner != "" {
+			summary = "the owner of " + s.side.Connection + " is now " + setup.CompanyName(s.side.Owner)
+		} else if s.wasConnected {
 			summary = s.side.Connection + " is connected already, so nothing was changed; to change its account, use the console or edit the agent's file"
 		}
 		return render.Done(c, summary, "", map[string]string{"name": s.side.Connection})
@@ -81,8 +99,23 @@ a certificate, a webhook, or an option that runs a program or names a path.`)
 	return c
 }
 
+// saveOwner stores the owner of a side with its connection.
+func saveOwner(c *Session, side *adminv1.SetupSide) error {
+	list, err := c.ListConnections(c.Ctx, &adminv1.ListConnectionsRequest{})
+	if err != nil {
+		return err
+	}
+	resp, err := c.SaveConnection(c.Ctx, &adminv1.SaveConnectionRequest{
+		Name: side.Connection, Revision: list.Revision, Settings: map[string]string{setup.KeyOwner: setup.CompanyName(side.Owner)}, SkipTest: true,
+	})
+	if len(resp.GetProblems()) > 0 {
+		return settingError(c.Command, side.Connection, resp.Problems[0])
+	}
+	return err
+}
+
 // accounts has the flags that connect the systems of "sync create". Each value begins with a system's name.
-type accounts struct{ urls, usernames, clientIDs, secretFiles, settings []string }
+type accounts struct{ urls, usernames, clientIDs, secretFiles, owners, settings []string }
 
 func (a *accounts) addFlags(c *cobra.Command) {
 	flags := c.Flags()
@@ -90,6 +123,7 @@ func (a *accounts) addFlags(c *cobra.Command) {
 	flags.StringArrayVar(&a.usernames, "username", nil, "user name of its account, as `NAME=USER`")
 	flags.StringArrayVar(&a.clientIDs, "client-id", nil, "OAuth client ID of its account, as `NAME=ID`")
 	flags.StringArrayVar(&a.secretFiles, "secret-file", nil, "file with its token or password, as `NAME=FILE`; - is standard input")
+	flags.StringArrayVar(&a.owners, "owner", nil, "the company that owns a system, as `NAME=COMPANY`; for your own, write NAME=own")
 	flags.StringArrayVar(&a.settings, "set", nil,
 		"any other setting as `NAME.KEY=VALUE`, such as jira.options.deployment=datacenter, eu.connector=jira or csv.scope.key=sku; may be repeated")
 }
@@ -98,7 +132,9 @@ func (a *accounts) addFlags(c *cobra.Command) {
 func (a *accounts) settingsOf(arg string) map[string]string {
 	name, _, _ := strings.Cut(arg, ":")
 	settings := map[string]string{}
-	for key, values := range map[string][]string{"url": a.urls, "auth.username": a.usernames, "auth.client_id": a.clientIDs, "secret_file": a.secretFiles} {
+	for key, values := range map[string][]string{
+		"url": a.urls, "auth.username": a.usernames, "auth.client_id": a.clientIDs, "secret_file": a.secretFiles, setup.KeyOwner: a.owners,
+	} {
 		for _, text := range values {
 			if value, ok := strings.CutPrefix(text, name+"="); ok {
 				settings[key] = value
@@ -121,6 +157,12 @@ type system struct {
 	scope        string // as given after the colon
 	isEmptyFile  bool
 	wasConnected bool
+	otherOwner   string // see display.OtherOwner
+}
+
+// setOwner takes the user's answer, which may be empty. known is the system's connection, or nil.
+func (s *system) setOwner(known *adminv1.ConnectionInfo, answer string) {
+	s.side.Owner, s.otherOwner = answer, display.OtherOwner(known, answer)
 }
 
 func (s *system) is(side display.Side) bool { return side.Is(s.connector, s.side) }
@@ -149,6 +191,8 @@ func connect(c *Session, arg string, settings map[string]string, mayCreate bool)
 		return nil, render.Usagef("%s is neither a connection of the agent, nor a connector, nor an SQLite file; see entente connector list", connector)
 	}
 	s.connector, s.side.Connection, s.scope = found, name, scope
+	s.setOwner(list.Connection(name), settings[setup.KeyOwner])
+	delete(settings, setup.KeyOwner)
 	for key, value := range settings {
 		if setting, ok := strings.CutPrefix(key, "scope."); ok {
 			s.side.Scope[setting] = value
@@ -248,6 +292,9 @@ func settingError(c *cobra.Command, name string, p *adminv1.Problem) error {
 		"secret": "--secret-file" + of, "allow_private": "--set " + prefix + "allow_private=true",
 		"template": "--template", "label": "--label", "public": "--public", "name": "--name", "send_deletes": "--send-deletes", "": name, "prepare": name,
 	}[p.Path]
+	if p.Path == setup.KeyOwner && c.Name() == "create" {
+		return render.Usagef("%s\nAnswer with --owner %[2]s=COMPANY, or with --owner %[2]s=own for your own company.", p.Message, name)
+	}
 	if c.Name() == "connect" && p.Path == "name" {
 		flag = name
 	}

@@ -30,8 +30,8 @@ type syncCreation struct {
 
 func newSyncCreate() *cobra.Command {
 	var f syncCreation
-	c := NewCommand("create SYSTEM SYSTEM", "Sync two of your own systems",
-		`Connect two of your own systems, check them, and start syncing. SYSTEM is NAME[:SCOPE], such as jira:OPS, or the path
+	c := NewCommand("create SYSTEM SYSTEM", "Sync two systems in which you have accounts",
+		`Connect two systems, check them, and start syncing. SYSTEM is NAME[:SCOPE], such as jira:OPS, or the path
 of an SQLite file. NAME is a connection from entente sync connect, or else a connector, which is then connected with
 --url, --secret-file, and --username or --client-id. SCOPE is a project or queue, or a list of tables. A database
 without one syncs all tables.
@@ -46,13 +46,19 @@ Templates:
   track     issues of the first system that get the label track are copied, and close and reopen with their source;
             nothing is sent back, except that track-linked shows a link to the copy
   busy      the second calendar gets only the times of the first one's events
-The default is escalate from a help desk to another system, copy to a system that only receives, and otherwise mirror.
+  provider  the second system is a customer's; each side shares the tickets that it labels with the other's name
+  customer  the second system is a provider's; otherwise the same
+The default is copy to a system that only receives, provider for the tickets of two companies, escalate from a help desk
+to another system, and otherwise mirror.
+
+If a system belongs to another company, say so with --owner, as in --owner jira2=globex. That company is then kept apart
+from your other partners. Before the tickets of customers can be escalated to a system, the command asks whose it is.
 
 If the systems have several kinds of records in common, such as tickets and contacts, the command asks which to sync.
 At the end it says how many records the sync covers, and why the others stay.
 
-If a check fails, nothing is shared; correct the cause, and run the command again. To sync with another company, use
-the console or entente sync invite.`,
+If a check fails, nothing is shared; correct the cause, and run the command again. If the other company runs
+Entente too, use the console or entente sync invite.`,
 		f.run)
 	c.PreRunE = f.checkFlags
 	flags := c.Flags()
@@ -86,7 +92,7 @@ the console or entente sync invite.`,
 
 func (f *syncCreation) checkFlags(*cobra.Command, []string) error {
 	if _, ok := display.FindTemplate(f.template); !ok && f.template != "" {
-		return render.Usagef("--template: choose escalate, mirror, copy, track, track-linked or busy")
+		return render.Usagef("--template: choose escalate, mirror, copy, track, track-linked, busy, provider or customer")
 	}
 	if !slices.Contains([]string{"", "copy", "ask"}, f.existing) {
 		return render.Usagef("--existing: choose copy or ask")
@@ -95,6 +101,12 @@ func (f *syncCreation) checkFlags(*cobra.Command, []string) error {
 }
 
 func (f *syncCreation) run(c *Session, args []string) error {
+	for _, text := range f.owners { // an answer that is ignored would make another company's system count as one's own
+		name, _, _ := strings.Cut(text, "=")
+		if !strings.Contains(text, "=") || !slices.ContainsFunc(args, func(arg string) bool { return arg == name || strings.HasPrefix(arg, name+":") }) {
+			return render.Usagef("--owner: write NAME=COMPANY, with the name of one of the two systems")
+		}
+	}
 	var systems []*system
 	for i, arg := range args {
 		s, err := connect(c, arg, f.settingsOf(arg), i > 0)
@@ -221,7 +233,8 @@ func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.Syn
 		passes, _ := c.Flags().GetBool("pass-through") // the flag exists
 		req.PassThrough = &passes
 	}
-	name, reversed := display.DefaultTemplate(systems[0].connector, systems[1].connector, req.Builtin)
+	req.AskOwner = f.template == "" || render.CanAsk(c)
+	name, reversed := display.DefaultTemplate(systems[0].connector, systems[1].connector, req.Builtin, systems[0].otherOwner != systems[1].otherOwner)
 	if f.template == "" && reversed {
 		systems = []*system{systems[1], systems[0]}
 	}
@@ -333,9 +346,17 @@ func (f *syncCreation) create(c *Session, systems []*system) (*display.Sync, err
 		return nil, err
 	}
 	if req.Builtin == builtin.Ticket && req.Exported == nil {
-		if err := offerAllFiles(c, req); err != nil {
+		proposal, err := withProgress(c, c.ProposeChange, req)
+		if err != nil && len(proposal.GetProblems()) == 0 { // the problems are reported below
 			return nil, err
 		}
+		if answered, err := askOwner(c, req, proposal, systems); err != nil {
+			return nil, err
+		} else if answered {
+			f.kind = req.Builtin
+			return f.create(c, systems) // the answer may change the template
+		}
+		offerAllFiles(c, req, proposal)
 	}
 	if req.Builtin == "contact" && req.Exported == nil {
 		if err := askNewPeople(c, systems); err != nil {
@@ -419,18 +440,26 @@ func askNewPeople(c *Session, systems []*system) error {
 }
 
 // offerAllFiles says which files of each side stay behind, and asks whether to send them. Without a terminal, they stay.
-func offerAllFiles(c *Session, req *adminv1.SyncChange) error {
-	proposal, err := withProgress(c, c.ProposeChange, req)
-	if err != nil && len(proposal.GetProblems()) == 0 { // the caller reports the problems
-		return err
-	}
+func offerAllFiles(c *Session, req *adminv1.SyncChange, proposal *adminv1.Proposal) {
 	for i, side := range req.Sides {
 		if offer := proposal.GetAllFilesOffers()[uint32(i)]; offer != "" {
 			c.PrintErrf("%s %s (--all-files).\n", side.Connection, render.Printable(offer))
 			side.AllFiles = render.Permits(c.Command, "all-files", "Send all files of "+side.Connection+"?")
 		}
 	}
-	return nil
+}
+
+// askOwner asks whose a system is, if the proposal needs to know that. It reports whether one of systems has got its owner.
+func askOwner(c *Session, req *adminv1.SyncChange, proposal *adminv1.Proposal, systems []*system) (answered bool, err error) {
+	question := lists.FindBy(proposal.GetProblems(), (*adminv1.Problem).GetPath, setup.KeyOwner)
+	if question == nil || !render.CanAsk(c.Command) || req.Sides[question.Side].Owner != "" {
+		return false, nil
+	}
+	s := lists.Find(systems, func(s *system) bool { return s.side == req.Sides[question.Side] })
+	c.PrintErrln(render.Printable(question.Message))
+	answer, err := render.Prompt(c.Command, "Enter the name of the company that owns "+s.side.Connection+", or own:")
+	s.setOwner(nil, strings.TrimSpace(answer))
+	return s.side.Owner != "", err
 }
 
 // confirmStatements shows the statements and asks, unless they only fill empty SQLite files.

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -74,7 +75,7 @@ func OpenWorkspace(paths []string, noSchema bool) (*Workspace, error) {
 func (w *Workspace) Findings() []yamlfile.Finding { return yamlfile.Sort(slices.Clone(w.findings)) }
 
 // readPacts loads the pacts among sources, and those in each binding's directory and in ../pacts.
-// It also loads the active pacts of an agent whose file is in that directory or its parent.
+// It also loads the active pacts of an agent whose file is in that directory or its parent, and their copies in ../terms.
 func (w *Workspace) readPacts(sources []source) {
 	seen := map[string]bool{}
 	for _, s := range sources {
@@ -93,8 +94,8 @@ func (w *Workspace) readPacts(sources []source) {
 			continue
 		}
 		dir := filepath.Dir(s.file)
-		for _, pattern := range []string{filepath.Join(dir, "*.yaml"), filepath.Join(dir, "..", "pacts", "*.yaml"), filepath.Join(dir, "..", "agent.yaml")} {
-			files, _ := filepath.Glob(pattern) // the pattern is well-formed
+		for _, pattern := range []string{"*.yaml", "../pacts/*.yaml", "../agent.yaml", "../" + cmdutil.TermsDir + "/*.yaml"} {
+			files, _ := filepath.Glob(filepath.Join(dir, pattern)) // the pattern is well-formed
 			for _, file := range files {
 				if !seen[file] {
 					seen[file] = true
@@ -119,7 +120,9 @@ func (w *Workspace) readNearbyPact(file string) {
 			w.agentPacts = append(w.agentPacts, pactSource{p, file})
 		}
 	case pactfile.Kind:
-		if p, _ := pactfile.Load(file, src); p != nil {
+		if p, _ := pactfile.Load(file, src); p != nil && filepath.Base(filepath.Dir(file)) == cmdutil.TermsDir {
+			w.agentPacts = append(w.agentPacts, pactSource{p, file})
+		} else if p != nil {
 			w.pacts = append(w.pacts, pactSource{p, file})
 		}
 	}

@@ -10,6 +10,9 @@ import (
 // UpHubDir is the subdirectory in which "entente up" keeps its hub.
 const UpHubDir = "hub"
 
+// TermsDir is the subdirectory in which "entente up" keeps a copy of the terms of each sync.
+const TermsDir = "terms"
+
 // AddHubFileFlag adds -f to a command that reads a hub node's configuration. *file is the default.
 func AddHubFileFlag(c *cobra.Command, file *string) {
 	c.Flags().VarP(fileValue{file, HubFileAt}, "file", "f", "the node's configuration file or its directory, or the directory of entente up")

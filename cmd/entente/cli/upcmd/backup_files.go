@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/connectors/kit/tenant"
 	"github.com/entente-sync/entente/connectors/profiles"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -76,8 +77,8 @@ func (l *lister) isLeftOut(name string) bool {
 	case strings.HasPrefix(first, "credentials"):
 		return l.hasHub || first != "credentials" // the own hub issues a new certificate
 	case first == "connections" && strings.Count(rest, "/") > 1:
-		// Apart from its OAuth sign-in, a connection's state describes the store, and may have field values.
-		return !strings.HasPrefix(path.Base(rest), "oauth-")
+		// Apart from its OAuth sign-in and its tenant, a connection's state describes the store, and may have field values.
+		return !strings.HasPrefix(path.Base(rest), "oauth-") && path.Base(rest) != tenant.StateKey
 	}
 	return false
 }

@@ -244,7 +244,7 @@ func (u *up) runAgent(ctx context.Context, hub daemon.OwnHub) error {
 		tasks = append(tasks, u.announce)
 	}
 	return agentcmd.RunAgent(ctx, daemon.Options{
-		File: u.path(cmdutil.AgentFile), Paused: u.paused, OwnHub: hub, Tasks: tasks,
+		File: u.path(cmdutil.AgentFile), Paused: u.paused, OwnHub: hub, Tasks: tasks, Started: u.prepareForGit,
 		Runtime: config.Runtime{Log: u.log, Metrics: u.metrics, Recorder: recorder},
 	})
 }

@@ -77,6 +77,9 @@ func assess(info *adminv1.ConnectionInfo, title string, status *adminv1.AgentSta
 		}
 	}
 	switch failure := c.Status.GetAuthFailure(); {
+	case failure.GetCode() == admin.CodeOtherTenant:
+		c.Tone, c.State, c.Failure = web.ToneBad, "Another account", failure
+		c.Advice = "Nothing syncs with " + title + ". " + web.Sentence(failure.Message)
 	case info.UsesLogin && (!info.HasLogin || failure != nil):
 		c.Tone, c.State, c.Failure = web.ToneBad, "Sign-in needed", failure
 		c.Advice = "Nothing syncs with " + title + " until an administrator signs in."

@@ -27,6 +27,9 @@ type connectData struct {
 	// Choices is nil until all systems are connected.
 	Choices *choices
 
+	// Owned is the system whose owner the user is asked for, or nil.
+	Owned *picker
+
 	// The agent may ask these questions before it creates the sync.
 	Preparations []*adminv1.Preparation
 	// Counters has the columns that the user can mark as numbers that add up.
@@ -165,6 +168,13 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 	if !isReady {
 		return
 	}
+	if d.Job.Name == jobAccount {
+		if d.Owned = b; !r.Posted || !form.Values.Has(setup.KeyOwner) {
+			form.Values.Set(setup.KeyOwner, cmp.Or(form.Get(setup.KeyOwner), display.OtherOwner(b.Connection, "")))
+		}
+	} else {
+		d.Owned = lists.Find(d.Pickers, func(k *picker) bool { return k.Connection != nil && k.Connection.Name == form.Get("owned") })
+	}
 	ch := &choices{HasLabels: slices.Contains(kinds, builtin.Ticket)}
 	if d.Choices = ch; d.terms == nil {
 		ch.Kinds = kindOptions(kinds, a.Title)
@@ -175,7 +185,7 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 	case d.terms != nil:
 		ch.Ways = sideWays(a.Title, d.partners, ch.HasLabels, cmp.Or(setup.Counterpart(r.Query("theirs")), "escalate-to"))
 	case b.IsPartner():
-		ch.Ways = sideWays(a.Title, cmp.Or(siteName(form.Get("partner")), "your partner"), ch.HasLabels, "")
+		ch.Ways = sideWays(a.Title, cmp.Or(setup.CompanyName(form.Get("partner")), "your partner"), ch.HasLabels, "")
 	default:
 		ch.Ways, ch.MayPass = pairWays(d.Job, a, b, kinds[0]), slices.Contains(kinds, "catalog") || slices.Contains(kinds, "contact")
 	}
@@ -193,11 +203,6 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 			form.Values["objects"] = crm.Connector.DefaultTables
 		}
 	}
-}
-
-// siteName returns the name of a site for that of a company, such as globex-ltd for "Globex Ltd".
-func siteName(company string) string {
-	return strings.Join(strings.Fields(strings.ToLower(company)), "-")
 }
 
 // create creates the sync that the form describes, and returns the address of its preview. It returns "" if the form
@@ -229,7 +234,10 @@ func (p *pages) create(r *web.Request, d *connectData, form *web.Form) (next str
 		form.SetError(err)
 	}
 	for _, problem := range resp.GetProblems() {
-		if slices.Contains(syncSettings, problem.Path) || problem.Path == "partner" {
+		if problem.Path == setup.KeyOwner {
+			d.Owned = lists.Find(d.Pickers, func(k *picker) bool { return k.Scope == sides[problem.Side] })
+		}
+		if slices.Contains(syncSettings, problem.Path) || problem.Path == "partner" || problem.Path == setup.KeyOwner {
 			form.Fail(problem.Path, problem.Message)
 		} else {
 			sides[problem.Side].mark(form, problem)
@@ -250,7 +258,7 @@ func (d *connectData) previewURL(sync string, form *web.Form) string {
 	if d.terms != nil {
 		return web.URL("/setup/preview", "sync", sync, "joins", 1)
 	}
-	partner := siteName(form.Get("partner"))
+	partner := setup.CompanyName(form.Get("partner"))
 	back := []any{"job", d.Job.Name, "partner", partner, "kind", form.Get("kind"), "template", form.Get("template")}
 	for _, k := range d.Pickers {
 		if k.Scope != nil {
@@ -304,7 +312,7 @@ func (p *pages) terms(ctx context.Context, name string) (terms *pact.Pact, partn
 // request returns what a form asks for, and the forms of its sides in the order of the request.
 func (d *connectData) request(form *web.Form) (req *adminv1.SyncChange, sides []*scopeForm) {
 	req = &adminv1.SyncChange{
-		Name: form.Get("name"), Renumber: form.Get("renumber") == "true",
+		Name: form.Get("name"), Renumber: form.Get("renumber") == "true", AskOwner: true,
 		Counters: form.Values["counters"], AskCounters: form.Get("counters-shown")+form.Get("prepare") == "",
 		AlwaysAllow: strings.Fields(strings.ReplaceAll(form.Get("always_allow"), ",", " ")),
 		Prepare:     adminv1.SyncChange_Prepare(adminv1.SyncChange_Prepare_value[form.Get("prepare")]),
@@ -312,7 +320,7 @@ func (d *connectData) request(form *web.Form) (req *adminv1.SyncChange, sides []
 	for _, k := range d.Pickers {
 		if !k.IsPartner() {
 			sides = append(sides, k.Scope)
-		} else if site, err := crdt.ParseSite(siteName(form.Required("partner"))); err != nil {
+		} else if site, err := crdt.ParseSite(setup.CompanyName(form.Required("partner"))); err != nil {
 			form.Fail("partner", "use the letters a to z, digits and hyphens, as in globex")
 		} else {
 			req.Partner = string(site)
@@ -347,6 +355,9 @@ func (d *connectData) request(form *web.Form) (req *adminv1.SyncChange, sides []
 	for i, side := range sides {
 		req.Sides = append(req.Sides, side.request(form))
 		req.Sides[i].Template, req.Sides[i].Label = templates[i], form.Get("label")
+		if d.Owned != nil && d.Owned.Scope == side {
+			req.Sides[i].Owner = form.Required(setup.KeyOwner)
+		}
 		req.Sides[i].Public, req.Sides[i].ShareChildren = form.Get("public") == "true", form.Get("children") == "true"
 	}
 	if crm := display.FindCRM(lists.Map(sides, func(f *scopeForm) *adminv1.ConnectorInfo { return f.Connector })...); crm >= 0 && kind == display.KindTables {

@@ -45,6 +45,7 @@ func (s slot) suggests(c *adminv1.ConnectorInfo) bool {
 // The jobs that the code treats specially.
 const (
 	jobPartner = "partner"
+	jobAccount = "account" // with a partner that runs no Entente
 	jobSwitch  = "switch"
 	jobOther   = "other"
 )
@@ -120,6 +121,10 @@ func jobs() []*job {
 			Slots:   [2]slot{{"CRM", []string{"salesforce", "hubspot"}, nil}, {"database", []string{"postgres", "mysql"}, databases}},
 			Heading: "Connect your CRM and your database", plan: "Each object of {a} that you choose will become a table in {b}.",
 			kinds: []string{display.KindTables}, ways: []string{display.Mirror, display.Copy},
+		},
+		{
+			Name: jobAccount, Slots: [2]slot{{"system", nil, ticketSystems}, {"partner’s system", nil, ticketSystems}},
+			Heading: "Connect your system and your partner’s", plan: "Your partner gives you an account in {b}, and runs nothing.",
 		},
 		{
 			Name: jobSwitch, Slots: [2]slot{{"first system", nil, ticketSystems}, {"second system", nil, ticketSystems}},

@@ -58,6 +58,8 @@ type picker struct {
 	// Test is the test that has kept a new connection from being saved.
 	Test        *adminv1.Problem
 	RedirectURL string
+	// OwnConnection is the connection that the form's first picker has, or "".
+	OwnConnection string
 	// IsFixed means that the job leaves no other choice, and Focus that the picker gets the keyboard's focus.
 	IsFixed, Focus bool
 
@@ -82,6 +84,9 @@ func applyPick(form *web.Form) string {
 // newPicker returns the picker for the job's slot with the given index.
 func newPicker(r *web.Request, c *display.Catalog, form *web.Form, name string, j *job, index int) *picker {
 	k := &picker{slot: j.Slots[index], Name: name, Choice: form.Get(name), RedirectURL: connections.RedirectURL(r), mayBePartner: index == 1}
+	if connection, ok := strings.CutPrefix(form.Get("a"), prefixUse); ok {
+		k.OwnConnection = connection
+	}
 	if k.IsFixed = j.Name == jobPartner && index == 1; k.IsFixed {
 		k.Choice = choicePartner
 	}

@@ -307,6 +307,28 @@ func TestPartner(t *testing.T) {
 	}
 }
 
+func TestPartnerThatRunsNothing(t *testing.T) {
+	c, f := newClient(t)
+	const path = "/setup/connect?job=account"
+	c.Get("/setup/connect?job=partner&a=desk").Want("a=desk&amp;job=account")
+	c.Post(path, both()...).Want("Who owns Jira?", "This field is required.")
+	wantPreview(t, c.Post(path, both("owner", "Umbrella")...))
+	if own, other := f.created.Sides[0], f.created.Sides[1]; own.Template != "provider" || own.Owner != "" || other.Owner != "Umbrella" {
+		t.Errorf("sent %v", f.created)
+	}
+}
+
+func TestEscalationAsksWhoseTheSystemIs(t *testing.T) {
+	c, f := newClient(t)
+	const path = "/setup/connect?job=escalate"
+	f.createResponse = &adminv1.Proposal{Problems: []*adminv1.Problem{{Side: 1, Path: "owner", Message: "whose is it?"}}}
+	c.Post(path, both()...).Want("Who owns Jira?", `name="owned" value="jira"`)
+	f.createResponse = &adminv1.Proposal{Pact: "ops"}
+	if wantPreview(t, c.Post(path, both("owned", "jira", "owner", "own")...)); f.created.Sides[1].Owner != "own" {
+		t.Errorf("sent %v", f.created)
+	}
+}
+
 func TestCRMAsTables(t *testing.T) {
 	c, f := newClient(t)
 	f.list.Connections = append(f.list.Connections,

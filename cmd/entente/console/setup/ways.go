@@ -54,9 +54,10 @@ func kindOptions(kinds []string, first string) []web.Option {
 	})
 }
 
-// pairWays returns the templates for two of the company's own systems, beginning with the default.
+// pairWays returns the templates for two systems, beginning with the default.
 func pairWays(j *job, a, b *picker, kind string) []web.Option {
-	usual, isReversed := display.DefaultTemplate(a.Connector, b.Connector, kind)
+	areTwoCompanies := j.Name == jobAccount || display.OtherOwner(a.Connection, "") != display.OtherOwner(b.Connection, "")
+	usual, isReversed := display.DefaultTemplate(a.Connector, b.Connector, kind, areTwoCompanies)
 	names := []string{display.Mirror, display.Copy, display.Copy + reversedSuffix}
 	if isReversed {
 		usual += reversedSuffix
@@ -66,6 +67,12 @@ func pairWays(j *job, a, b *picker, kind string) []web.Option {
 		names = []string{usual}
 	case j.ways != nil && (j.kinds == nil || slices.Contains(j.kinds, kind)):
 		names = j.ways
+	case areTwoCompanies && kind == builtin.Ticket:
+		first := []string{display.Provider, display.Provider + reversedSuffix}
+		if isReversed {
+			slices.Reverse(first)
+		}
+		names = slices.Concat(first, []string{display.Escalate, display.Escalate + reversedSuffix}, names)
 	case j.kinds == nil && usual != display.Mirror:
 		names = append([]string{usual}, names...)
 	}
@@ -73,6 +80,7 @@ func pairWays(j *job, a, b *picker, kind string) []web.Option {
 		display.Mirror:      {"Both ways", "You can edit on either side."},
 		display.Copy:        {"Only from {a} to {b}", "Nothing is written to {a}."},
 		display.Escalate:    {"Escalate from {a} to {b}", "Only tagged tickets are copied. Answers come back as internal notes."},
+		display.Provider:    {"The team in {a} is the provider", "Each side shares the tickets that it labels with the other’s name."},
 		display.Track:       {"Only follow", "Nothing is written to {a}."},
 		display.TrackLinked: {"Follow, and link back", "Each issue in {a} shows a link to its copy."},
 		display.Busy:        {"Only busy times, to {b}", "Each event arrives as “Busy”, without its text, place or guests."},

@@ -685,7 +685,10 @@ type ConnectionInfo struct {
 	FileOnly string `protobuf:"bytes,9,opt,name=file_only,json=fileOnly,proto3" json:"file_only,omitempty"`
 	// The names of the channels, projects and audiences that the connection's bindings select by an ID, by that ID. A name
 	// is known once the scopes of the connection have been listed.
-	ScopeTitles   map[string]string `protobuf:"bytes,20,rep,name=scope_titles,json=scopeTitles,proto3" json:"scope_titles,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	ScopeTitles map[string]string `protobuf:"bytes,20,rep,name=scope_titles,json=scopeTitles,proto3" json:"scope_titles,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The account or workspace that the connection has reached, if its product has tenants. The name may be empty.
+	TenantId      string `protobuf:"bytes,21,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	TenantName    string `protobuf:"bytes,22,opt,name=tenant_name,json=tenantName,proto3" json:"tenant_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -788,6 +791,20 @@ func (x *ConnectionInfo) GetScopeTitles() map[string]string {
 		return x.ScopeTitles
 	}
 	return nil
+}
+
+func (x *ConnectionInfo) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+func (x *ConnectionInfo) GetTenantName() string {
+	if x != nil {
+		return x.TenantName
+	}
+	return ""
 }
 
 type ListConnectionsRequest struct {
@@ -1756,6 +1773,8 @@ type SetupSide struct {
 	AllFiles bool `protobuf:"varint,11,opt,name=all_files,json=allFiles,proto3" json:"all_files,omitempty"`
 	// If the side shares only some tickets, it also shares the children of a shared ticket, unless they are restricted.
 	ShareChildren bool `protobuf:"varint,15,opt,name=share_children,json=shareChildren,proto3" json:"share_children,omitempty"`
+	// The company that owns the system, or "own". It becomes the connection's key owner. Empty keeps that.
+	Owner         string `protobuf:"bytes,16,opt,name=owner,proto3" json:"owner,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1874,6 +1893,13 @@ func (x *SetupSide) GetShareChildren() bool {
 	return false
 }
 
+func (x *SetupSide) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
 // SyncChange is a sync with edits. A new sync is an edit of an empty one.
 type SyncChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1921,6 +1947,8 @@ type SyncChange struct {
 	Counters []string `protobuf:"bytes,40,rep,name=counters,proto3" json:"counters,omitempty"`
 	// Change nothing if there are any Proposal.possible_counters, so that the user can choose.
 	AskCounters bool `protobuf:"varint,41,opt,name=ask_counters,json=askCounters,proto3" json:"ask_counters,omitempty"`
+	// Return a problem with the path "owner" if the sync would escalate the tickets of customers to a system whose owner is unknown.
+	AskOwner bool `protobuf:"varint,51,opt,name=ask_owner,json=askOwner,proto3" json:"ask_owner,omitempty"`
 	// For a new sync: the tables that may be emptied or reloaded without approval, such as queues. Their rules get
 	// brakes: {delete_out: none}.
 	AlwaysAllow []string `protobuf:"bytes,44,rep,name=always_allow,json=alwaysAllow,proto3" json:"always_allow,omitempty"`
@@ -2114,6 +2142,13 @@ func (x *SyncChange) GetCounters() []string {
 func (x *SyncChange) GetAskCounters() bool {
 	if x != nil {
 		return x.AskCounters
+	}
+	return false
+}
+
+func (x *SyncChange) GetAskOwner() bool {
+	if x != nil {
+		return x.AskOwner
 	}
 	return false
 }
@@ -3881,7 +3916,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x16ListConnectorsResponse\x12?\n" +
 	"\n" +
 	"connectors\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConnectorInfoR\n" +
-	"connectors\"\x89\x04\n" +
+	"connectors\"\xc7\x04\n" +
 	"\x0eConnectionInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tconnector\x18\x02 \x01(\tR\tconnector\x12\x14\n" +
@@ -3894,7 +3929,10 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\thas_login\x18\a \x01(\bR\bhasLogin\x12\x18\n" +
 	"\asystems\x18\b \x03(\tR\asystems\x12\x1b\n" +
 	"\tfile_only\x18\t \x01(\tR\bfileOnly\x12T\n" +
-	"\fscope_titles\x18\x14 \x03(\v21.entente.admin.v1.ConnectionInfo.ScopeTitlesEntryR\vscopeTitles\x1a;\n" +
+	"\fscope_titles\x18\x14 \x03(\v21.entente.admin.v1.ConnectionInfo.ScopeTitlesEntryR\vscopeTitles\x12\x1b\n" +
+	"\ttenant_id\x18\x15 \x01(\tR\btenantId\x12\x1f\n" +
+	"\vtenant_name\x18\x16 \x01(\tR\n" +
+	"tenantName\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a>\n" +
@@ -3964,7 +4002,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\fSourceColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12#\n" +
-	"\rdetected_type\x18< \x01(\tR\fdetectedType\"\xab\x03\n" +
+	"\rdetected_type\x18< \x01(\tR\fdetectedType\"\xc1\x03\n" +
 	"\tSetupSide\x12\x1e\n" +
 	"\n" +
 	"connection\x18\x01 \x01(\tR\n" +
@@ -3980,11 +4018,12 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x05label\x18\a \x01(\tR\x05label\x12\x16\n" +
 	"\x06public\x18\b \x01(\bR\x06public\x12\x1b\n" +
 	"\tall_files\x18\v \x01(\bR\ballFiles\x12%\n" +
-	"\x0eshare_children\x18\x0f \x01(\bR\rshareChildren\x1a8\n" +
+	"\x0eshare_children\x18\x0f \x01(\bR\rshareChildren\x12\x14\n" +
+	"\x05owner\x18\x10 \x01(\tR\x05owner\x1a8\n" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf9\b\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x96\t\n" +
 	"\n" +
 	"SyncChange\x121\n" +
 	"\x05sides\x18\x01 \x03(\v2\x1b.entente.admin.v1.SetupSideR\x05sides\x12\x12\n" +
@@ -4011,7 +4050,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x1a\n" +
 	"\brenumber\x18\a \x01(\bR\brenumber\x12\x1a\n" +
 	"\bcounters\x18( \x03(\tR\bcounters\x12!\n" +
-	"\fask_counters\x18) \x01(\bR\vaskCounters\x12!\n" +
+	"\fask_counters\x18) \x01(\bR\vaskCounters\x12\x1b\n" +
+	"\task_owner\x183 \x01(\bR\baskOwner\x12!\n" +
 	"\falways_allow\x18, \x03(\tR\valwaysAllow\x12&\n" +
 	"\fpass_through\x18* \x01(\bH\x00R\vpassThrough\x88\x01\x01\x12&\n" +
 	"\fsend_deletes\x182 \x01(\bH\x01R\vsendDeletes\x88\x01\x01\"E\n" +
