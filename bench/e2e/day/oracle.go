@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // Kind is a kind of violation.
@@ -187,7 +189,7 @@ func (v *verdict) checkEntry(s *story, e entry, now [2]Ticket, texts [2]string) 
 		name := v.profiles[site].Name
 		// A file is shown in a comment, which arrives in a help desk as an internal note.
 		if p := v.profiles[site]; site != e.site && e.content != nil && p.PublicFiles && !s.private {
-			if countEntry(t, e) > 0 {
+			if slices.ContainsFunc(t.Files, func(f simkit.File) bool { return strings.Contains(f.Name, e.marker) }) {
 				v.report(Leaked, e.marker, "%s lets its customer see a file of %s", name, s.marker)
 			}
 			continue

@@ -85,10 +85,15 @@ func TestOracleFindsPlantedFaults(t *testing.T) {
 		"there are two copies":           {func(_ *story, now *Snapshot) { now[serviceNow] = append(now[serviceNow], now[serviceNow][0]) }, Doubled},
 		"a private ticket has a copy":    {func(s *story, _ *Snapshot) { s.private = true }, Leaked},
 		"a file is damaged": {func(s *story, now *Snapshot) {
+			s.entries = []entry{{marker: "f2f", site: serviceNow, content: []byte("all")}}
+			now[serviceNow][0].Files = []simkit.File{{Name: "f2f.log", Content: []byte("all")}}
+			now[jira][0].Files = []simkit.File{{Name: "f2f.log", Content: []byte("al")}}
+		}, Lost},
+		"a note's file reaches the customer": {func(s *story, now *Snapshot) {
 			s.entries = []entry{{marker: "f2f", site: jira, content: []byte("all")}}
 			now[jira][0].Files = []simkit.File{{Name: "f2f.log", Content: []byte("all")}}
-			now[serviceNow][0].Files = []simkit.File{{Name: "f2f.log", Content: []byte("al")}}
-		}, Lost},
+			now[serviceNow][0].Files = now[jira][0].Files
+		}, Leaked},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &story{marker: "t1t"}
