@@ -140,8 +140,9 @@ func checkSetup(t *testing.T, site *page.Terminal) {
 	}
 }
 
-// checkNoSharedFiles checks that no two parties have the same file, except for the hub's public root
-// certificate, which an agent gets when it joins. It skips the databases, whose empty files are equal.
+// checkNoSharedFiles checks that no two parties have the same file, except for what is equal by design: the hub's
+// public root certificate, the terms that all members signed, and the fixed list of files that Git must ignore.
+// It skips the databases, whose empty files are equal.
 func checkNoSharedFiles(t *testing.T, p *page.Page) {
 	owners := map[[sha256.Size]byte]string{}
 	for name, terminal := range p.Terminals {
@@ -152,6 +153,8 @@ func checkNoSharedFiles(t *testing.T, p *page.Page) {
 			case d.IsDir() && slices.Contains([]string{"store", "state", "log", "snapshots"}, d.Name()):
 				return fs.SkipDir
 			case !d.Type().IsRegular() || d.Name() == "ca.crt" || d.Name() == "ballast" || filepath.Base(filepath.Dir(path)) == "secrets":
+				return nil
+			case d.Name() == ".gitignore" || filepath.Base(filepath.Dir(path)) == "terms":
 				return nil
 			}
 			content, err := os.ReadFile(path)
