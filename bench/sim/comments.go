@@ -156,6 +156,9 @@ func (f *finalState) checkComments() {
 			if observed == want && inLinkedRecord == want || stoppedSyncing && (observed == want || observed == marker(value.Text(observed))) {
 				continue // a record that no longer syncs may keep an old public text
 			}
+			if observed == "" && f.isDeletedAndUnshared(c) {
+				continue // a system that had no copy yet gets none
+			}
 			f.fail("comments exactly once", f.traceFilter(id, c.place.system.recordName(c.place.key)),
 				"comment %v of %s is %q in %s, want %q", c.markers, c.place.system.recordName(c.place.key), observed, sys, want)
 		}
@@ -175,6 +178,13 @@ func (f *finalState) expectedTexts(c *comment) (atOrigin, elsewhere string) {
 		return published, published
 	}
 	return c.wantAtOrigin, c.wantElsewhere
+}
+
+// isDeletedAndUnshared reports whether the author has deleted c, and its agent, which had lost its store, has told the other
+// systems only that the original is missing.
+func (f *finalState) isDeletedAndUnshared(c *comment) bool {
+	child, _ := f.publishedComment(c)
+	return c.maybeLost && c.wantAtOrigin == "" && f.isUnshared(c.place.system, child)
 }
 
 // isUnshared reports whether sys has told the other systems that it no longer has the original of the child record id.
