@@ -194,6 +194,9 @@ func TestHostilePartnerLosesDeletedEntries(t *testing.T) {
 	} {
 		t.Run(c.from+" to "+c.to, func(t *testing.T) {
 			acme, globex := shareOneTicket(t, c.from, c.to)
+			if c.to == "servicedeskplus-onprem" { // it has no internal files, so the file of a note would stay behind
+				globex.editBinding("support", `(?m)^  attachments:.*`, "  attachments: {field: attachments, receive_as: public}")
+			}
 			acme.comment(acme.key, "Stays")
 			if c.comment {
 				acme.comment(acme.key, "Wrong customer")
