@@ -307,12 +307,32 @@ func (t *binlogTable) follow(ctx context.Context, q connectors.Query, at *binlog
 		if err != nil {
 			return page, err
 		}
-		if page.Items, err = t.ListChanges(ctx, q, list, nil); err != nil {
+		if page.Items, err = t.ListChanges(ctx, q, list, t.changesAfter(l, next), nil); err != nil {
 			return page, err
 		}
 	}
 	page.More, at.position = more, next
 	return page, t.searchCascades(ctx, q, at, &page)
+}
+
+// changesAfter returns the function that lists the deletes and the changes of keys after a position.
+func (t *binlogTable) changesAfter(l *sqltable.Layout, p position) sqlkit.LaterChanges {
+	return func(ctx context.Context) ([]sqlkit.Change, error) {
+		end, err := t.conn.logEnd(ctx, l)
+		if err != nil {
+			return nil, err
+		}
+		var changes []change
+		for _, logged := range t.subscription.After(ctx, p, end) {
+			if logged.Change.deleted {
+				changes = append(changes, logged.Change)
+			}
+		}
+		if len(changes) == 0 {
+			return nil, nil
+		}
+		return t.resolve(ctx, changes)
+	}
 }
 
 // readLog is like Subscription.Next for the changes after from. It returns the changes before a gap first, and fails

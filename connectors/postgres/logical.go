@@ -223,7 +223,7 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at *logic
 	if len(changes) > 0 {
 		t.subscription.CatchUp(ctx, position{LSN: now.flushed})
 	}
-	page.Items, err = t.items(ctx, q, changes)
+	page.Items, err = t.items(ctx, q, changes, next)
 	if page.More, at.position = more, next; !more && next.LSN >= now.flushed {
 		at.Horizon = now.xmin
 	}
@@ -350,13 +350,24 @@ func (t *logicalTable) awaitVisible(ctx context.Context, changes []loggedChange,
 	return nil
 }
 
-// items reads the changed rows.
-func (t *logicalTable) items(ctx context.Context, q connectors.Query, changes []change) ([]connectors.Item, error) {
+// items reads the changed rows. end is the position after them.
+func (t *logicalTable) items(ctx context.Context, q connectors.Query, changes []change, end position) ([]connectors.Item, error) {
 	list := make([]sqlkit.Change, 0, len(changes))
 	for _, c := range changes {
 		list = append(list, c.Change)
 	}
-	return t.ListChanges(ctx, q, list, func(found sqlkit.Records) {
+	later := func(ctx context.Context) (rest []sqlkit.Change, err error) {
+		now, err := t.takeSnapshot(ctx)
+		if err != nil {
+			return nil, err
+		}
+		logged := t.subscription.After(ctx, end, position{LSN: now.flushed})
+		for _, c := range logged {
+			rest = append(rest, c.Change.Change)
+		}
+		return rest, t.awaitVisible(ctx, logged, now)
+	}
+	return t.ListChanges(ctx, q, list, later, func(found sqlkit.Records) {
 		for _, c := range slices.Backward(changes) {
 			r := found[c.Key]
 			if r != nil && r.Updated.IsZero() && (len(t.children) > 0 || xidOf(r.Revision) == c.xid) {

@@ -83,6 +83,22 @@ func TestLogNamesTheNewKey(t *testing.T) {
 	}
 }
 
+func TestNewKeyIsFoundBeyondThePage(t *testing.T) {
+	f := newFixture(t, 17, itemsSchema+"; INSERT INTO items VALUES (1)")
+	f.drain()
+	f.exec("UPDATE items SET id = 11")
+	f.exec("UPDATE items SET id = 21")
+	items := listing{}
+	f.eventually("the first change", func() bool {
+		_, err := f.page(items, 1)
+		must(t, err)
+		return items["1"].Deleted != nil
+	})
+	if got := items["1"].Deleted.Successor; got == nil || got.Key != "21" {
+		t.Errorf("the row has become %+v, want the key 21", got)
+	}
+}
+
 func TestManyDeletesWithReferrers(t *testing.T) {
 	f := newFixture(t, 17, itemsSchema+`; INSERT INTO items SELECT generate_series(1, 2000);
 		CREATE TABLE part (item bigint REFERENCES items ON DELETE CASCADE); INSERT INTO part SELECT generate_series(2, 2000, 2)`)

@@ -408,6 +408,17 @@ func (s *Subscription[P, T, C]) Next(ctx context.Context, target P, limit int) (
 	return changes, next, more || next.Before(target) && s.start.Before(next), nil
 }
 
+// After returns the read-only changes that follow the position p, and consumes none. It first waits briefly for the log up to target.
+func (s *Subscription[P, T, C]) After(ctx context.Context, p, target P) []Logged[P, C] {
+	s.CatchUp(ctx, target)
+	s.feed.mu.Lock()
+	defer s.feed.mu.Unlock()
+	if i := slices.IndexFunc(s.changes, func(c Logged[P, C]) bool { return p.Before(c.Position) }); i >= 0 {
+		return slices.Clip(s.changes[i:])
+	}
+	return nil
+}
+
 // await is the wait of Next. The caller holds mu.
 func (s *Subscription[P, T, C]) await(ctx context.Context, target P) error {
 	var prompted *Stream[P, T, C]

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 const (
@@ -91,8 +92,8 @@ type Change struct {
 
 // ListChanges reads the rows of up to BatchSize changes, returns their items, and prunes the entries of the deleted ones. A row
 // that is missing but was not deleted is out of scope, or its delete follows later in the log. amend, unless it is nil,
-// may change the rows that were found.
-func (t *Table[L]) ListChanges(ctx context.Context, q connectors.Query, changes []Change, amend func(Records)) ([]connectors.Item, error) {
+// may change the rows that were found. later returns the changes that follow in the log until now.
+func (t *Table[L]) ListChanges(ctx context.Context, q connectors.Query, changes []Change, later LaterChanges, amend func(Records)) ([]connectors.Item, error) {
 	keys, last := make([]connectors.Key, 0, len(changes)), make(map[connectors.Key]Change, len(changes))
 	for _, c := range changes {
 		if _, seen := last[c.Key]; !seen {
@@ -105,7 +106,6 @@ func (t *Table[L]) ListChanges(ctx context.Context, q connectors.Query, changes 
 	if len(keys) == 0 {
 		return nil, nil
 	}
-	newKeys := followKeys(changes)
 	if key := changes[len(changes)-1].NewKey; key != "" && last[key].Key == "" { // the page ends between the two changes
 		keys = append(keys, key)
 	}
@@ -116,6 +116,10 @@ func (t *Table[L]) ListChanges(ctx context.Context, q connectors.Query, changes 
 	if amend != nil {
 		amend(found)
 	}
+	successors, err := t.findSuccessors(ctx, q, changes, later, found)
+	if err != nil {
+		return nil, err
+	}
 	var deleted []connectors.Key
 	items := make([]connectors.Item, 0, len(keys))
 	for _, key := range keys {
@@ -123,11 +127,48 @@ func (t *Table[L]) ListChanges(ctx context.Context, q connectors.Query, changes 
 			r.Logged = c.At
 			items = append(items, listed(r, q))
 		} else if c.Deleted {
-			tombstone := &connectors.Tombstone{At: c.At, Successor: found[newKeys[key]]}
+			tombstone := &connectors.Tombstone{At: c.At, Successor: successors[key]}
 			items, deleted = append(items, connectors.Item{Key: key, Deleted: tombstone}), append(deleted, key)
 		}
 	}
 	return items, t.prune(ctx, deleted)
+}
+
+// LaterChanges returns the changes that follow a page in a database's log, as far as they have arrived.
+type LaterChanges func(context.Context) ([]Change, error)
+
+// maxKeySearches limits how often a page looks again for the rows whose keys keep changing.
+const maxKeySearches = 3
+
+// findSuccessors returns the present row for each key that the changes have replaced by another. found has the rows of the changes'
+// keys. A row that is missing under its new key may have got yet another one, which only the rest of the log shows.
+func (t *Table[L]) findSuccessors(ctx context.Context, q connectors.Query, changes []Change, later LaterChanges, found Records) (Records, error) {
+	successors := Records{}
+	var lost []connectors.Key
+	for old, key := range followKeys(changes) {
+		if successors[old] = found[key]; key != "" && found[key] == nil && found[old] == nil {
+			lost = append(lost, old)
+		}
+	}
+	for i := 0; i < maxKeySearches && len(lost) > 0; i++ {
+		rest, err := later(ctx)
+		if err != nil || len(rest) == 0 {
+			return successors, err
+		}
+		newKeys := followKeys(slices.Concat(changes, rest))
+		if lost = slices.DeleteFunc(lost, func(old connectors.Key) bool { return newKeys[old] == "" }); len(lost) == 0 {
+			break // they were deleted
+		}
+		rows, err := t.readKeys(ctx, lists.Map(lost, func(old connectors.Key) connectors.Key { return newKeys[old] }), selection(q))
+		if err != nil {
+			return nil, err
+		}
+		lost = slices.DeleteFunc(lost, func(old connectors.Key) bool {
+			successors[old] = rows[newKeys[old]]
+			return successors[old] != nil
+		})
+	}
+	return successors, nil
 }
 
 // followKeys maps the key that a row had before the changes to the key that it has after them, or to "" if it was deleted. It has only
