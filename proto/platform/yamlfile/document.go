@@ -32,6 +32,7 @@ type Position struct{ Line, Column int }
 // Document is one parsed file. It is not safe for concurrent use.
 type Document struct {
 	File      string
+	whole     *yaml.Node // with the comments around root
 	root      *yaml.Node
 	padding   int // the empty lines before lines; see Split
 	lines     []string
@@ -67,7 +68,7 @@ func Parse(file string, src []byte) (*Document, []Finding) {
 	}
 	if len(d.findings) == 0 && len(doc.Content) == 1 {
 		d.lines = strings.Split(string(content), "\n")
-		d.root = doc.Content[0]
+		d.whole, d.root = &doc, doc.Content[0]
 		shiftLines(d.root, d.padding)
 		d.walk(d.root, nil, "", 0)
 	}

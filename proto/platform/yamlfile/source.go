@@ -13,6 +13,9 @@ func (n Node) Raw() string {
 		return ""
 	}
 	d, y := n.doc, n.yaml
+	if d == nil { // a node of a Tree
+		return y.Value
+	}
 	i := y.Line - 1 - d.padding
 	if i < 0 || i >= len(d.lines) {
 		return ""
