@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"reflect"
 	"strings"
 	"time"
 
@@ -32,6 +33,7 @@ type Spec struct {
 	// Preparation lists what an administrator does in the system before connecting it, as sentences in the
 	// product's own terms. The console shows them as steps, so they name no setting's key, file or command.
 	Preparation []string
+	Setup       Setup
 
 	// Options and Scope are zero values of the struct types that hold the
 	// settings of a connection and of an object, or nil if there are none.
@@ -42,7 +44,7 @@ type Spec struct {
 	//
 	// Fields may be strings, booleans, numbers, time.Duration, and slices, maps and structs of those. The
 	// zero value of a field selects its default. The first field of Scope is the one that SYSTEM:NAME sets
-	// on the command line. A map[string]string in Scope with the tag `yaml:",rest"` collects all other keys.
+	// on the command line, and that a route replaces. A map[string]string in Scope with the tag `yaml:",rest"` collects all other keys.
 	// Raw SQL, programs and host paths need the tag `setup:"file"`; see options.Option for it and "target".
 	Options, Scope any
 	// Objects lists the record types. The first is the default.
@@ -79,6 +81,16 @@ type Spec struct {
 	// I/O, so that an agent can start while a system is down. A bad setting is a
 	// ClassInvalid error whose Field names the key, such as "options.mode".
 	Open func(Env) (Connection, error)
+}
+
+// DividingKey returns the scope setting by which two scopes have no record in common, such as the team or the channel. That is the
+// first setting. The result is "" if there is none.
+func (s Spec) DividingKey() string {
+	if s.Scope == nil || reflect.TypeOf(s.Scope).NumField() == 0 {
+		return ""
+	}
+	name, _, _ := strings.Cut(reflect.TypeOf(s.Scope).Field(0).Tag.Get("yaml"), ",")
+	return name
 }
 
 // KeySpaceOf returns the result of s.KeySpace, or "" if that is nil.

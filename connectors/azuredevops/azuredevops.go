@@ -84,6 +84,7 @@ func Spec() connectors.Spec {
 		Summary:       "Work items of Azure DevOps Services and Azure DevOps Server.",
 		Group:         connectors.GroupTrackers,
 		Address:       "https://dev.azure.com/ORGANIZATION",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, the official description of API version 7.1, and recordings; not a real Azure DevOps",
 		Preparation: []string{

@@ -64,6 +64,7 @@ func Spec() connectors.Spec {
 		Name:          "caldav",
 		Title:         "CalDAV",
 		Summary:       "Events of a calendar, with recurrences, exceptions and attendees.",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierReal,
 		TestedAgainst: "real Radicale 3.1.8 and Xandikos 0.2.8 servers",
 		Preparation: []string{

@@ -101,10 +101,14 @@ type Scope struct {
 // Spec returns the description of the connector.
 func Spec() connectors.Spec {
 	return connectors.Spec{
-		Name:          "csv",
-		Title:         "CSV files",
-		Summary:       "Rows of CSV files in a directory or on an SFTP server.",
-		Group:         connectors.GroupDatabases,
+		Name:    "csv",
+		Title:   "CSV files",
+		Summary: "Rows of CSV files in a directory or on an SFTP server.",
+		Group:   connectors.GroupDatabases,
+		Setup: connectors.Setup{
+			Logo: connectors.Logo{Color: "#1f7a54", Letters: "Cs"}, Address: connectors.AddressDirectory,
+			AddressHelp: "such as {url} for the files that you put into {dir} on Entente's machine, or sftp://HOST/DIRECTORY",
+		},
 		Tier:          connectors.TierReal,
 		TestedAgainst: "a local directory and a real OpenSSH 9.2 server",
 		Preparation: []string{

@@ -46,6 +46,7 @@ func Spec() connectors.Spec {
 	return connectors.Spec{
 		Name: "external", Title: "External program",
 		Summary:       "Any system, through a connector that you write in any language with gRPC.",
+		Setup:         connectors.Setup{IsGeneric: true, Address: connectors.AddressEndpoint},
 		Tier:          connectors.TierReal,
 		TestedAgainst: "the example program in Python on a real SQLite database, and a test program with faults",
 		Options:       Options{}, Scope: Scope{}, Objects: []string{objectType}, OutOfProcess: true,

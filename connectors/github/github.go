@@ -69,6 +69,7 @@ func Spec() connectors.Spec {
 		Summary:       "Issues of a repository on github.com or GitHub Enterprise Server.",
 		Group:         connectors.GroupTrackers,
 		Address:       "https://api.github.com",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator checked against GitHub's API descriptions, Octokit's recordings and a third-party emulator; not the real GitHub",
 		Preparation: []string{

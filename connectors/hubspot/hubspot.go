@@ -80,6 +80,7 @@ func Spec() connectors.Spec {
 		Summary:       "Contacts, companies, deals and tickets of HubSpot.",
 		Group:         connectors.GroupSales,
 		Address:       "https://api.hubapi.com",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, HubSpot's OpenAPI descriptions, and recordings; not a real HubSpot",
 		Preparation: []string{

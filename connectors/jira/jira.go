@@ -103,6 +103,7 @@ func Spec() connectors.Spec {
 		Summary:       "Issues of Jira Cloud and Jira Data Center.",
 		Group:         connectors.GroupTrackers,
 		Address:       "https://COMPANY.atlassian.net",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, the official OpenAPI description of Jira Cloud, and recordings; not a real Jira",
 		Preparation: []string{

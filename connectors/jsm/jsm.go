@@ -25,6 +25,7 @@ func Spec() connectors.Spec {
 	s := jira.Spec()
 	s.Name, s.Title = "jsm", "Jira Service Management"
 	s.Summary = "Requests of Jira Service Management Cloud and Data Center."
+	s.Setup.Logo.Color, s.Setup.AllFiles = "#1868db", "" // a request's files belong to its comments
 	s.Group = connectors.GroupHelpDesks
 	s.TestedAgainst = "a simulator and the official OpenAPI descriptions of Jira Cloud and its service desk API; not a real Jira"
 	s.Preparation = append(s.Preparation, "Give it a Jira Service Management license, and the role Service Desk Team in the project. "+

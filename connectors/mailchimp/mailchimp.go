@@ -85,6 +85,7 @@ func Spec() connectors.Spec {
 		Title:         "Mailchimp",
 		Summary:       "Members of a Mailchimp audience, and its campaigns and their activity (read-only).",
 		Group:         connectors.GroupSales,
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, an OpenAPI description of the audience endpoints, and recordings; not a real Mailchimp account",
 		Preparation: []string{

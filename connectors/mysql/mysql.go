@@ -67,6 +67,7 @@ func Spec() connectors.Spec {
 		Summary:       "Rows of MySQL and MariaDB tables, from the binary log or by polling.",
 		Group:         connectors.GroupDatabases,
 		Address:       "mysql://HOST:3306/DATABASE",
+		Setup:         connectors.Setup{Logo: connectors.Logo{Color: "#4479a1", Icon: "mysql", Wide: true}, Address: connectors.AddressDatabase},
 		Tier:          connectors.TierReal,
 		TestedAgainst: "real MySQL 8.4 and MariaDB 10.11 servers",
 		Preparation: []string{

@@ -106,6 +106,7 @@ func Spec() connectors.Spec {
 		Summary:       "Rows of PostgreSQL tables, by logical replication or polling.",
 		Group:         connectors.GroupDatabases,
 		Address:       "postgres://HOST:5432/DATABASE",
+		Setup:         connectors.Setup{Logo: connectors.Logo{Color: "#336791", Icon: "postgresql"}, Address: connectors.AddressDatabase},
 		Tier:          connectors.TierReal,
 		TestedAgainst: "real PostgreSQL 15 and 17 servers",
 		Preparation: []string{

@@ -4,6 +4,7 @@ name: asana
 title: Asana
 summary: Tasks of a project in Asana.
 group: Issue trackers
+logo: {color: "#e5535a", icon: asana}
 address: https://app.asana.com/api/1.0
 tested_against: a small fake, whose requests and responses were checked against Asana's OpenAPI description; not the real Asana
 preparation:

@@ -4,6 +4,7 @@ name: freshdesk
 title: Freshdesk
 summary: Tickets of Freshdesk.
 group: Help desks
+logo: {color: "#16805f", letters: Fd}
 address: https://COMPANY.freshdesk.com
 tested_against: a small fake, whose tickets, notes and agents were compared with the sample responses of an open source client; not a real Freshdesk
 preparation:

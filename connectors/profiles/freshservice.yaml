@@ -4,6 +4,7 @@ name: freshservice
 title: Freshservice
 summary: Tickets of the primary workspace of Freshservice.
 group: Help desks
+logo: {color: "#0b6fb0", letters: Fs}
 address: https://COMPANY.freshservice.com
 tested_against: a small fake that follows Freshservice's documentation; not a real Freshservice
 preparation:

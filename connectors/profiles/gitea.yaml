@@ -4,6 +4,7 @@ name: gitea
 title: Gitea
 summary: Issues of a repository on Gitea or Forgejo.
 group: Issue trackers
+logo: {color: "#609926", icon: gitea, wide: true}
 address: https://gitea.example.com
 tier: real server
 tested_against: a real Gitea 1.25 server; not Forgejo, whose API derives from Gitea's

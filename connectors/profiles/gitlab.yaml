@@ -4,6 +4,7 @@ name: gitlab
 title: GitLab
 summary: Issues of a project on GitLab.com or on your own GitLab, version 17.4 or later.
 group: Issue trackers
+logo: {color: "#e24329", icon: gitlab}
 address: https://gitlab.com
 tested_against: a small fake that follows GitLab's documentation, and was checked against its OpenAPI description except for comments; not a real GitLab
 preparation:

@@ -4,6 +4,7 @@ name: linear
 title: Linear
 summary: Issues of a team in Linear.
 group: Issue trackers
+logo: {color: "#5e6ad2", icon: linear}
 address: https://api.linear.app/graphql
 tested_against: a small fake, whose requests and responses were checked against Linear's GraphQL schema; not the real Linear
 preparation:

@@ -4,6 +4,7 @@ name: zammad
 title: Zammad
 summary: Tickets of a group in Zammad 6.5 or later.
 group: Help desks
+logo: {color: "#8a6500", letters: Za}
 address: https://COMPANY.zammad.com
 tested_against: a small fake that follows Zammad's documentation, whose tickets and users were compared with recordings; not a real Zammad
 preparation:

@@ -40,6 +40,7 @@ func Spec() connectors.Spec {
 		Title:         "Redmine",
 		Summary:       "Issues of a Redmine project, with notes, time entries and files.",
 		Group:         connectors.GroupTrackers,
+		Setup:         describeSetup(),
 		Tier:          connectors.TierReal,
 		TestedAgainst: "a real Redmine 5.0.4 server",
 		Preparation: []string{

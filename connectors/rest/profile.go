@@ -16,16 +16,19 @@ import (
 
 // Profile describes a product, so that it becomes a connector with a name of its own.
 type Profile struct {
-	Name        string                    `yaml:"name,required" doc:"name of the connector, in lower-case letters and digits"`
-	Title       string                    `yaml:"title,required" doc:"name of the product"`
-	Summary     string                    `yaml:"summary" doc:"one sentence on the records that it syncs"`
-	Group       string                    `yaml:"group" doc:"heading in the console's list of systems, such as Help desks or Issue trackers"`
-	Address     string                    `yaml:"address" doc:"example of a connection's url"`
-	Auth        []connectors.AuthMethod   `yaml:"auth" doc:"authentication methods, the most common first; default token"`
-	Preparation []string                  `yaml:"preparation" doc:"steps that an administrator takes in the product, which the console shows"`
-	Scope       *Choice                   `yaml:"scope" doc:"the project, team or queue that a user picks; needed if the resources have parameters"`
-	Options     Options                   `yaml:"options,required" doc:"the API, as in the options of a rest connection"`
-	Bindings    map[string]ProfileBinding `yaml:"bindings" doc:"ready bindings, by the name of a built-in pact such as ticket"`
+	Name        string                       `yaml:"name,required" doc:"name of the connector, in lower-case letters and digits"`
+	Title       string                       `yaml:"title,required" doc:"name of the product"`
+	Summary     string                       `yaml:"summary" doc:"one sentence on the records that it syncs"`
+	Group       string                       `yaml:"group" doc:"heading in the console's list of systems, such as Help desks or Issue trackers"`
+	Address     string                       `yaml:"address" doc:"example of a connection's url"`
+	Pages       string                       `yaml:"pages" doc:"regular expression for the place in a path at which a page of the product begins, so that users can paste its address"`
+	Logo        connectors.Logo              `yaml:"logo" doc:"how the console draws the product"`
+	Auth        []connectors.AuthMethod      `yaml:"auth" doc:"authentication methods, the most common first; default token"`
+	SignIn      map[string]connectors.SignIn `yaml:"sign_in" doc:"the product's own words for its authentication methods, by method"`
+	Preparation []string                     `yaml:"preparation" doc:"steps that an administrator takes in the product, which the console shows"`
+	Scope       *Choice                      `yaml:"scope" doc:"the project, team or queue that a user picks; needed if the resources have parameters"`
+	Options     Options                      `yaml:"options,required" doc:"the API, as in the options of a rest connection"`
+	Bindings    map[string]ProfileBinding    `yaml:"bindings" doc:"ready bindings, by the name of a built-in pact such as ticket"`
 
 	Tier          connectors.Tier `yaml:"tier" doc:"for built-in profiles: how it was tested; default experimental"`
 	TestedAgainst string          `yaml:"tested_against" doc:"for built-in profiles: the details of that"`
@@ -52,7 +55,10 @@ type ProfileBinding struct {
 // exampleURL is the address of a connection that sends no request.
 const exampleURL = "https://example.com"
 
-var profileName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,30}$`)
+var (
+	profileName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,30}$`)
+	logoColor   = regexp.MustCompile(`^(#[0-9a-fA-F]{6})?$`)
+)
 
 // Validate compiles the profile. Its error is a *connectors.Error whose Field is the path of a key, joined by periods.
 func (p *Profile) Validate() error {
@@ -67,6 +73,17 @@ func (p *Profile) Validate() error {
 		if !slices.Contains(Spec().Auth, method) {
 			c.fail("auth", "unknown method %q; use one of %q", method, Spec().Auth)
 		}
+	}
+	for _, method := range lists.SortedKeys(p.SignIn) {
+		if !slices.Contains(p.methods(), connectors.AuthMethod(method)) {
+			c.fail("sign_in."+method, "auth does not list this method")
+		}
+	}
+	if _, err := regexp.Compile(p.Pages); err != nil {
+		c.fail("pages", "%v", err)
+	}
+	if !logoColor.MatchString(p.Logo.Color) {
+		c.fail("logo.color", "write six hexadecimal digits in quotes, such as \"#0052cc\"")
 	}
 	for _, name := range lists.SortedKeys(p.Options.Resources) {
 		if hasParameters := len(p.Options.Resources[name].Parameters) > 0; hasParameters != (p.Scope != nil) {
@@ -99,7 +116,7 @@ func (p *Profile) OfflineObject(resource string) (connectors.Object, error) {
 // Spec returns the connector that a valid profile describes. Its objects are the profile's resources.
 func (p *Profile) Spec() connectors.Spec {
 	s := connectors.Spec{
-		Name: p.Name, Title: p.Title, Summary: p.Summary, Group: p.Group, Address: p.Address, Preparation: p.Preparation, Auth: p.Auth,
+		Name: p.Name, Title: p.Title, Summary: p.Summary, Group: p.Group, Address: p.Address, Preparation: p.Preparation, Auth: p.methods(),
 		Tier: cmp.Or(p.Tier, connectors.TierExperimental), TestedAgainst: p.TestedAgainst, FileHosts: p.Options.FileHosts,
 		Objects: lists.SortedKeys(p.Options.Resources), Open: p.open,
 		Bindings: func(pact string, _ any) []connectors.ReadyBinding {
@@ -109,8 +126,12 @@ func (p *Profile) Spec() connectors.Spec {
 			return nil
 		},
 	}
-	if len(s.Auth) == 0 {
-		s.Auth = []connectors.AuthMethod{connectors.AuthToken}
+	s.Setup = connectors.Setup{Logo: p.Logo, SignIn: map[connectors.AuthMethod]connectors.SignIn{}}
+	for method, words := range p.SignIn {
+		s.Setup.SignIn[connectors.AuthMethod(method)] = words
+	}
+	if p.Pages != "" {
+		s.Setup.Pages = regexp.MustCompile(p.Pages) // Validate has compiled it
 	}
 	options := []reflect.StructField{setting[[]string]("FileHosts", "file_hosts", "", "further hosts that store the system's files; they get no credentials")}
 	if host := p.Options.SecretHost; host != "" {
@@ -122,6 +143,13 @@ func (p *Profile) Spec() connectors.Spec {
 		s.Scope = reflect.Zero(reflect.StructOf([]reflect.StructField{setting[string]("Value", p.Scope.Name+",required", "", p.Scope.Help)})).Interface()
 	}
 	return s
+}
+
+func (p *Profile) methods() []connectors.AuthMethod {
+	if len(p.Auth) == 0 {
+		return []connectors.AuthMethod{connectors.AuthToken}
+	}
+	return p.Auth
 }
 
 // setting returns a field with the tags that connectors.Spec describes.

@@ -39,6 +39,7 @@ func Spec() connectors.Spec {
 	return connectors.Spec{
 		Name: "rest", Title: "Any JSON API",
 		Summary:       "Records, comments and files of a REST, GraphQL or JSON-RPC API, by configuration alone.",
+		Setup:         connectors.Setup{IsGeneric: true, Address: connectors.AddressEndpoint},
 		Tier:          connectors.TierReal,
 		TestedAgainst: "real Gitea, Redmine and Request Tracker; test servers for GraphQL and JSON-RPC",
 		Options:       Options{}, Scope: Scope{}, Objects: []string{objectType},

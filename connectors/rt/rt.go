@@ -36,6 +36,7 @@ func Spec() connectors.Spec {
 		Title:         "Request Tracker",
 		Summary:       "Tickets of a Request Tracker 5 queue, with messages, time worked and files.",
 		Group:         connectors.GroupHelpDesks,
+		Setup:         describeSetup(),
 		Tier:          connectors.TierReal,
 		TestedAgainst: "a real Request Tracker 5.0.3 server",
 		Preparation: []string{

@@ -108,6 +108,7 @@ func Spec() connectors.Spec {
 		Summary:       "Cases, contacts, accounts, leads, campaigns and any other standard or custom object of Salesforce.",
 		Group:         connectors.GroupSales,
 		Address:       "https://COMPANY.my.salesforce.com",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator and recordings; not a real Salesforce org",
 		Preparation: []string{

@@ -99,6 +99,7 @@ func Spec() connectors.Spec {
 		Title:         "ServiceDesk Plus",
 		Summary:       "Requests, problems and changes of ManageEngine ServiceDesk Plus, Cloud and on-premises.",
 		Group:         connectors.GroupHelpDesks,
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, a partial description of the Cloud API, and on-premises responses from 2022; not a real ServiceDesk Plus",
 		Preparation: []string{

@@ -86,6 +86,7 @@ func Spec() connectors.Spec {
 		Summary:       "Incidents, problems, changes, requested items and any other table of ServiceNow.",
 		Group:         connectors.GroupHelpDesks,
 		Address:       "https://INSTANCE.service-now.com",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, an OpenAPI description of the Table API, and recordings; not a real instance",
 		Preparation: []string{

@@ -86,6 +86,7 @@ func Spec() connectors.Spec {
 		Summary:       "Products, variants, inventory, customers and orders of a Shopify store.",
 		Group:         connectors.GroupStores,
 		Address:       "https://STORE.myshopify.com",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, Shopify's GraphQL schema, and recordings; not a real store",
 		Preparation: []string{

@@ -55,6 +55,7 @@ func Spec() connectors.Spec {
 		Name: "slack", Title: "Slack", Group: connectors.GroupChats, WriteOnly: true,
 		Summary:       "Posts a message for each record, with changes and comments in its thread. Write-only.",
 		Address:       "https://slack.com",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator validated against Slack's OpenAPI description, and a third-party emulator; not a real workspace",
 		Preparation: []string{

@@ -34,10 +34,14 @@ type Scope = sqltable.Scope
 // Spec returns the description of the connector.
 func Spec() connectors.Spec {
 	return connectors.Spec{
-		Name:          "sqlite",
-		Title:         "SQLite",
-		Summary:       "Rows of tables in an SQLite file, by polling.",
-		Group:         connectors.GroupDatabases,
+		Name:    "sqlite",
+		Title:   "SQLite",
+		Summary: "Rows of tables in an SQLite file, by polling.",
+		Group:   connectors.GroupDatabases,
+		Setup: connectors.Setup{
+			Logo: connectors.Logo{Color: "#0f5a80", Icon: "sqlite"}, Address: connectors.AddressDatabaseFile,
+			AddressHelp: "such as {url}/NAME.db, after you have put the database into {dir} on Entente's machine",
+		},
 		Tier:          connectors.TierReal,
 		TestedAgainst: "real SQLite database files",
 		Preparation: []string{

@@ -77,6 +77,7 @@ func Spec() connectors.Spec {
 		Summary:       "Customers and products with their prices, and payments and refunds (read-only).",
 		Group:         connectors.GroupStores,
 		Address:       "https://api.stripe.com",
+		Setup:         connectors.Setup{Logo: connectors.Logo{Color: "#635bff", Icon: "stripe"}},
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, the official OpenAPI description, and stripe-mock; not a real Stripe account",
 		Preparation: []string{

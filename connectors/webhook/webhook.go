@@ -23,6 +23,7 @@ func Spec() connectors.Spec {
 	return connectors.Spec{
 		Name: "webhook", Title: "Webhook", WriteOnly: true,
 		Summary:       "Sends each new record, change and comment to an HTTP endpoint as a signed event. Write-only.",
+		Setup:         connectors.Setup{IsGeneric: true, Address: connectors.AddressSecretEndpoint},
 		Tier:          connectors.TierReal,
 		TestedAgainst: "a receiver that verifies signatures with the official Go library of Standard Webhooks",
 		Preparation: []string{

@@ -82,6 +82,7 @@ func Spec() connectors.Spec {
 		Title:         "WooCommerce",
 		Summary:       "Products, variants, stock, customers and orders of a WooCommerce store.",
 		Group:         connectors.GroupStores,
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, recordings and a third party's OpenAPI description; a real WooCommerce only by hand",
 		Preparation: []string{

@@ -78,6 +78,7 @@ func Spec() connectors.Spec {
 		Summary:       "Tickets of Zendesk Support.",
 		Group:         connectors.GroupHelpDesks,
 		Address:       "https://COMPANY.zendesk.com",
+		Setup:         describeSetup(),
 		Tier:          connectors.TierSimulator,
 		TestedAgainst: "a simulator, Zendesk's OpenAPI description, and recordings; not a real Zendesk",
 		Preparation: []string{

@@ -26,7 +26,7 @@ const objectType = "ticket"
 // Env.Auth.Username, or as the system's account if that is empty.
 func (s *System) Spec() connectors.Spec {
 	return connectors.Spec{
-		Name: "memory", Title: "Memory", Objects: []string{objectType}, Scope: Scope{},
+		Name: "memory", Title: "Memory", Objects: []string{objectType}, Scope: Scope{}, Setup: connectors.Setup{IsGeneric: true},
 		Auth: []connectors.AuthMethod{connectors.AuthNone, connectors.AuthToken, connectors.AuthBasic},
 		Open: func(env connectors.Env) (connectors.Connection, error) {
 			return connection{&Connector{s: s, account: cmp.Or(env.Auth.Username, syncAccount), secret: &env.Auth.Secret}}, nil
