@@ -203,9 +203,11 @@ func (h *Header) Differs(other *Header, p *pact.Pact) string {
 	return ""
 }
 
-// selectingScope returns the scope without the setting cascades, which is a rule for writes and selects no records.
+// selectingScope returns the scope without the settings that select no records: cascades is a rule for writes, and unshared_columns
+// only silences a report.
 func (h *Header) selectingScope() map[string]string {
 	scope := maps.Clone(h.scope)
 	delete(scope, "cascades")
+	delete(scope, "unshared_columns")
 	return scope
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -34,8 +35,7 @@ func TestInvalidReceivingRuleIsRefusedWithItsLine(t *testing.T) {
 		"accept: \"true\"\ncreate: false":                                 "accept has no effect",
 		"routes: {when: x}":                                               "list",
 		"routes: [{set: {issuetype: Bug}}]":                               "a route without a condition",
-		`routes: [{when: "true", scope: {issue_type: Bug}}]`:              "would share them twice",
-		`routes: [{scope: {project: A}}, {scope: {project: a}}]`:          "would share them twice",
+		`routes: [{scope: {project: A}}, {scope: {project: a}}]`:          "too long or taken",
 		`routes: [{scope: {project: A B}}, {scope: {project: A.B}}]`:      "too long or taken",
 		`routes: [{when: "true", set: {summary: x}}]`:                     "also written by title",
 		"direction: recieve":                                              `did you mean "receive"?`,
@@ -60,10 +60,29 @@ func TestInvalidReceivingRuleIsRefusedWithItsLine(t *testing.T) {
 	}
 }
 
-func TestRouteWithTheKeyOfAnotherSystemNamesTheRightOne(t *testing.T) {
-	_, findings := loadTicket(t, intakeHeader+"routes: [{scope: {queue: Billing}}]\nfields: {title: summary}")
-	if len(findings) != 1 || !strings.Contains(findings[0].Suggestion, "the key project ") {
-		t.Errorf("got %+v", findings)
+func TestRoutesMustDifferInAKeyThatDividesTheRecords(t *testing.T) {
+	specs, err := all.Specs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ connector, own, route, wantKey string }{
+		{"jira", "project: OPS", "project: BILL", ""},
+		{"jira", "project: OPS", "issue_type: Bug", "project"},
+		{"jira", "project: OPS", "queue: Billing", "project"},
+		{"linear", "team: ENG", "team: OPS", ""},
+		{"slack", "channel: C1", "channel: C2", ""},
+	} {
+		source := "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: a}\npact: ticket\nsystem: {name: a, scope: {" + c.own + "}}\n" +
+			`routes: [{when: "true", scope: {` + c.route + "}}]\nfields: {title: summary}"
+		b, findings := loadTicket(t, source)
+		if b == nil {
+			t.Fatal(findings)
+		}
+		got := fmt.Sprintf("%+v", b.CheckRoutes(specs[c.connector]))
+		isRefused := strings.Contains(got, "6:") && strings.Contains(got, "would share them twice") && strings.Contains(got, "the key "+c.wantKey+" ")
+		if c.wantKey == "" && got != "[]" || c.wantKey != "" && !isRefused {
+			t.Errorf("%s with %s: got %s", c.connector, c.route, got)
+		}
 	}
 }
 

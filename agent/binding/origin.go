@@ -48,9 +48,9 @@ func (h *Header) IsKeptApart(other *Header) bool {
 }
 
 // PassesTo is [Header.PassesTo] for n. But a desk does not escalate one partner's data to a system of another company, unless
-// pass_to says so.
+// pass_to says so. Neither does it escalate that data to an invited partner if it has `pass_through: false`.
 func (n Neighbor) PassesTo(h *Header) bool {
-	return n.passesByName(h) || n.escalatesThrough(h) && (n.Partners < 2 || !n.ToOtherOwner)
+	return n.passesByName(h) || n.escalatesThrough(h) && (n.Partners < 2 || !n.ToOtherOwner && !h.IsKeptApart(h))
 }
 
 // IsUnseparable reports whether the agent could not keep the partners of two bindings of the same records apart. It recognizes a

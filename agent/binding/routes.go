@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -30,7 +31,8 @@ const systemComment = "# This copy of the binding is that of system "
 
 var systemLine = regexp.MustCompile(`^` + systemComment + `(\S+)\r?\n?\z`)
 
-// The keys of a scope that divide a connection's records.
+// The keys of a scope that divide the records of any connector. They are part of the meaning of a binding file, because they decide
+// which bindings are peers, and name the systems of routes. A route may also replace the connector's own [connectors.Spec.DividingKey].
 var (
 	// projectKeys divide records of one kind, such as the tickets of two projects.
 	projectKeys = []string{"project", "queue", "group", "repository", "pipeline", "brand_id", "site", "template"}
@@ -44,6 +46,10 @@ type route struct {
 	routeFile
 	// system names the system that has the route's scope.
 	system string
+	// scope is that system's. earlier has the scopes of the binding's own system and of the routes before this one, by system.
+	// Both are nil for a route without a scope.
+	scope   map[string]string
+	earlier map[string]map[string]string
 }
 
 // Split returns one source for each system of a file, which may have several documents.
@@ -100,9 +106,33 @@ func (h *Header) Systems() []string {
 	return names
 }
 
-// RouteKeys returns the keys of h's scope that a route can replace.
-func (h *Header) RouteKeys() []string {
-	return lists.Without(dividingKeys, func(key string) bool { return h.scope[key] == "" })
+// RouteKeys returns the keys of h's scope that a route can replace. spec is the binding's connector.
+func (h *Header) RouteKeys(spec connectors.Spec) []string {
+	return lists.Without(dividingKeysOf(spec), func(key string) bool { return h.scope[key] == "" })
+}
+
+func dividingKeysOf(spec connectors.Spec) []string {
+	if key := spec.DividingKey(); key != "" && !IsQueryKey(key) {
+		return lists.Add(slices.Clone(dividingKeys), key)
+	}
+	return dividingKeys
+}
+
+// CheckRoutes returns a finding for each route whose records the binding's connector cannot tell from those of another of its systems.
+func (h *Header) CheckRoutes(spec connectors.Spec) (findings []Finding) {
+	if h.System() != h.ownSystem { // the binding's own system reports them
+		return nil
+	}
+	for i, r := range h.routes {
+		for _, other := range lists.SortedKeys(r.earlier) {
+			if other != r.system && len(differences(dividingKeysOf(spec), r.scope, r.earlier[other])) == 0 {
+				findings = append(findings, h.doc.Finding("binding.invalid", fmt.Sprintf("/routes/%d/scope", i), overlapHint(spec, r.earlier[other]),
+					"this route can have the same records as system %s, which would share them twice", other))
+				break
+			}
+		}
+	}
+	return findings
 }
 
 // readRoutes reads the scopes of the routes. If src is the source of a route's system, h gets the name and the scope of that
@@ -123,7 +153,9 @@ func (h *Header) readRoutes(n yamlfile.Node, src []byte) {
 			item.Fail("binding.invalid", "add when", "a route without a condition gets no new records, so it needs a project or queue and cannot set values")
 		}
 		if present(r.Scope) {
+			r.earlier = maps.Clone(scopes)
 			r.system = h.addScope(r.Scope, scopes)
+			r.scope = scopes[r.system]
 		}
 		h.routes = append(h.routes, r)
 	}
@@ -139,7 +171,7 @@ func (h *Header) readRoutes(n yamlfile.Node, src []byte) {
 }
 
 // addScope returns the name of the system for the route's scope at n. scopes has the scopes that are known so far, by system,
-// and addScope adds a new scope to it. A scope that may overlap another scope gets a finding.
+// and addScope adds a new scope to it. [Header.CheckRoutes] reports a scope that may overlap another.
 func (h *Header) addScope(n yamlfile.Node, scopes map[string]map[string]string) string {
 	scope := map[string]string{}
 	maps.Copy(scope, h.scope)
@@ -148,12 +180,12 @@ func (h *Header) addScope(n yamlfile.Node, scopes map[string]map[string]string) 
 		if maps.Equal(scope, scopes[system]) {
 			return system
 		}
-		if len(differences(scope, scopes[system])) == 0 {
-			n.Fail("binding.invalid", overlapHint(scopes[system]), "this route can have the same records as system %s, which would share them twice", system)
-			return system
-		}
 	}
-	system := routeSystem(h.ownSystem, strings.Join(differences(scope, h.scope), " "))
+	values := differences(dividingKeys, scope, h.scope)
+	if len(values) == 0 { // the connector's own key is among the others
+		values = lists.Map(lists.Filter(lists.SortedKeys(scope), func(key string) bool { return scope[key] != h.scope[key] }), func(key string) string { return scope[key] })
+	}
+	system := routeSystem(h.ownSystem, strings.Join(values, " "))
 	if _, err := crdt.ParseSite(system); err != nil || scopes[system] != nil {
 		n.Fail("binding.invalid", "give this scope a binding of its own", "the system of this route would be named %q, which is too long or taken", system)
 	}
@@ -163,18 +195,21 @@ func (h *Header) addScope(n yamlfile.Node, scopes map[string]map[string]string) 
 
 // overlapHint returns the advice for a route whose scope overlaps the scope other. The advice names the keys to change, because
 // each connector has different keys.
-func overlapHint(other map[string]string) string {
-	keys := lists.Without(dividingKeys, func(key string) bool { return other[key] == "" })
-	if len(keys) == 0 {
-		return "choose a project, queue, group or table for the system, and another one here; a type or an owner is a value to set"
+func overlapHint(spec connectors.Spec, other map[string]string) string {
+	keys := lists.Without(dividingKeysOf(spec), func(key string) bool { return other[key] == "" })
+	switch own := spec.DividingKey(); {
+	case len(keys) > 0:
+		return "give the key " + strings.Join(keys, " or ") + " another value in this route; a type or an owner is a value to set"
+	case own != "" && !IsQueryKey(own):
+		return "set the key " + own + " for the system, and give it another value here; a type or an owner is a value to set"
 	}
-	return "give the key " + strings.Join(keys, " or ") + " another value in this route; a type or an owner is a value to set"
+	return spec.Title + " has no projects or queues to choose from, so a route can only set values"
 }
 
-// differences returns the values that mine has for the dividingKeys which both scopes set, and set differently. If the result is
+// differences returns the values that mine has for those of keys which both scopes set, and set differently. If the result is
 // empty, the two scopes may have records in common.
-func differences(mine, theirs map[string]string) (values []string) {
-	for _, key := range dividingKeys {
+func differences(keys []string, mine, theirs map[string]string) (values []string) {
+	for _, key := range keys {
 		if mine[key] != "" && theirs[key] != "" && !strings.EqualFold(mine[key], theirs[key]) {
 			values = append(values, mine[key])
 		}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -317,7 +318,7 @@ func (r *reader) system(c *Connection, b bindingRef) (agent.System, bool) {
 		return agent.System{}, false
 	}
 	object, errs := c.openObject(b.System(), b.Object(), b.Scope())
-	r.Findings = append(r.Findings, ScopeFindings(b.Header, errs)...)
+	r.Findings = slices.Concat(r.Findings, ScopeFindings(b.Header, errs), b.CheckRoutes(c.Spec))
 	return agent.System{
 		Name: b.System(), Connection: c.Env.Name, Object: object, Binding: b.binding, Header: b.Header, Concurrency: c.file.Concurrency,
 		Poll: c.file.Poll, IdlePoll: c.file.IdlePoll, Schedule: c.schedule, Sweep: c.file.Sweep, BackfillBefore: c.file.backfillBefore(),

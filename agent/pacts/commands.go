@@ -24,6 +24,8 @@ func (s *Service) find(name string) (*replica, error) {
 	switch {
 	case len(matches) == 1:
 		return matches[0], nil
+	case findDraft(s, crdt.Pact(name)) != nil:
+		return nil, errDraft(findDraft(s, crdt.Pact(name)).Name)
 	case name != "":
 		return nil, errUnknown(crdt.Pact(name))
 	case len(matches) == 0:

@@ -1,6 +1,7 @@
 package pacts
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"slices"
@@ -8,6 +9,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
@@ -17,20 +20,23 @@ import (
 
 // ListPacts implements PactService.
 func (s *Service) ListPacts(_ context.Context, req *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
-	visible := lists.Filter(s.all(), (*replica).isVisible)
-	page, next, err := adminrpc.Paginate(req, visible, func(r *replica) string { return string(r.name) })
+	all := lists.Map(visibleDrafts(s), func(p *pact.Pact) *adminv1.PactInfo { return draftInfo(s, p) })
+	for _, r := range lists.Filter(s.all(), (*replica).isVisible) {
+		all = append(all, s.markOutdated(r, r.info(false)))
+	}
+	slices.SortFunc(all, func(a, b *adminv1.PactInfo) int { return cmp.Compare(a.Name, b.Name) })
+	page, next, err := adminrpc.Paginate(req, all, (*adminv1.PactInfo).GetName)
 	if err != nil {
 		return nil, err
 	}
-	resp := &adminv1.ListPactsResponse{NextPageToken: next, Self: agentInfo(s.self)}
-	for _, r := range page {
-		resp.Pacts = append(resp.Pacts, s.markOutdated(r, r.info(false)))
-	}
-	return resp, nil
+	return &adminv1.ListPactsResponse{Pacts: page, NextPageToken: next, Self: agentInfo(s.self)}, nil
 }
 
 // GetPact implements PactService.
 func (s *Service) GetPact(_ context.Context, req *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error) {
+	if p := findDraft(s, crdt.Pact(req.Pact)); p != nil {
+		return &adminv1.GetPactResponse{Pact: draftInfo(s, p), Self: agentInfo(s.self)}, nil
+	}
 	r, err := s.find(req.Pact)
 	if err != nil {
 		return nil, err

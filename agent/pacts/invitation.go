@@ -1,6 +1,7 @@
 package pacts
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -67,6 +68,32 @@ func (r *replica) withInvitation(own invitation) (l *ledger.Ledger, inv *ledger.
 	}
 	inv, _ = l.InvitationFor(r.codeOf(own)) // nil if this agent has other keys now
 	return l, inv
+}
+
+// renewInvitations signs this agent's open invitations again after the chain has grown from old, so that their codes keep working.
+// That needs an invitation to the terms as they were, and a single new version that this agent has signed and that has changed only
+// those terms. Any other invitation lapses.
+func renewInvitations(r *replica, old *ledger.Ledger) {
+	before, active := old.Active(), r.chain.Active()
+	if before == nil || active.Previous != before.Hash || !active.SignedBy(r.self) || !slices.Equal(active.Agents, before.Agents) {
+		return
+	}
+	previous := *r
+	previous.chain = old
+	for i, own := range r.Invitations {
+		_, inv := previous.withInvitation(own)
+		if inv == nil || own.Confirmed != nil || r.now > inv.ExpiresMillis {
+			continue
+		}
+		o := offer{site: own.Site, template: inv.Template}
+		if d, err := previous.draftOffer(o); err != nil || !bytes.Equal(d.Pact.Encode(), inv.Pact.Encode()) || !slices.Equal(d.Agents, inv.Agents) {
+			continue
+		}
+		if d, err := r.draftOffer(o); err == nil {
+			r.Invitations[i].Entry = r.chain.Invite(r.id, r.codeOf(own), d, own.Site, r.now, inv.ExpiresMillis)
+			r.log(audit.ByAgent, "invitation renewed", "the terms have changed", "invitation", invitationName(inv.ID), "site", own.Site, "version", d.Pact.Version)
+		}
+	}
 }
 
 // settleInvitations drops the invitations that are over, and confirms or reports each new reply.
@@ -184,6 +211,11 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	o, err := parseOffer(req)
 	if err != nil {
 		return nil, err
+	}
+	if findDraft(s, o.name) != nil && o.terms == nil {
+		return nil, errDraft(o.name)
+	} else if findDraft(s, o.name) != nil { // its rules would become those of the invited partner
+		return nil, errNameTaken("an unfinished setup is named %s", o.name)
 	}
 	if s.config.CheckInvitation != nil {
 		if err := s.config.CheckInvitation(o.name); err != nil {

@@ -147,6 +147,8 @@ func (l *noticeList) addState(r *replica) {
 			l.add(ledger.ErrRejected.Error(), "", "%s has rejected your acceptance (%q); ask for a new invitation, or leave the sync", v.Rejection.Signer.Site, v.Rejection.Reason)
 		} else if v == nil && r.view.Invitation(r.Reply.Invitation) == nil {
 			l.add(codeLapsed, "", "the invitation by %s has expired or was canceled, or the sync changed first; ask for a new invitation, or leave the sync", r.Reply.Inviter)
+		} else if v == nil && !isReplyCurrent(r) {
+			l.add(codeLapsed, "", "the terms have changed since you accepted the invitation by %s; enter its code again to review and accept them", r.Reply.Inviter)
 		}
 	case m.isStalled(r):
 		l.add(codeSuspended, "", "it does not sync: another version took effect before the removal that was to end it; to end it, leave %s", r.name)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
@@ -361,13 +362,40 @@ func TestPactIsSuspendedWhileItsFileCannotBeWritten(t *testing.T) {
 	acme.expectAudit(map[string]int{"initech/a1: sync version took effect": 1, "alice: sync left": 0})
 }
 
-func TestInvitationLapses(t *testing.T) {
-	w, agents := founded(t, "acme", "globex")
-	acme, globex, initech := agents[0], agents[1], w.add("initech")
+func TestInvitationOutlastsAChangeOfTheTerms(t *testing.T) {
+	for _, hasReplied := range []bool{false, true} {
+		w, agents := founded(t, "acme", "globex")
+		acme, globex, initech := agents[0], agents[1], w.add("initech")
+		code := acme.invite("initech")
+		if hasReplied {
+			expectCode(t, initech.join(code), "")
+		}
+		acme.proposeTerms(withField(terms("acme", "globex")))
+		globex.receiveViews()
+		expectCode(t, globex.acceptLast(), "")
+		w.settle()
+		acme.expect(active, 2)
+		if hasReplied { // it has signed other terms, and must see the new ones
+			initech.expect(pending, 0, codeLapsed)
+		}
+		expectCode(t, initech.join(code), "")
+		w.settle()
+		expectCode(t, globex.acceptLast(), "")
+		w.settle()
+		initech.expect(active, 3)
+		if got, want := must(pact.Decode(initech.show().Active.Document)).Fields, withField(terms("acme")).Fields; len(got) != len(want) {
+			t.Errorf("the new member has the fields %v, want %v", got, want)
+		}
+	}
+}
+
+func TestInvitationLapsesWhenTheMembersChange(t *testing.T) {
+	w, agents := founded(t, "acme", "globex", "umbrella")
+	acme, initech := agents[0], w.add("initech")
 	expectCode(t, initech.join(acme.invite("initech")), "")
-	acme.proposeTerms(withField(terms("acme", "globex")))
-	globex.receiveViews()
-	expectCode(t, globex.acceptLast(), "")
+	acme.remove("umbrella")
+	w.settle()
+	expectCode(t, agents[1].acceptLast(), "")
 	w.settle()
 	acme.expect(active, 2, codeLapsed)
 	initech.expect(pending, 0, codeLapsed)
@@ -383,12 +411,12 @@ func TestNoticeOfLapsedInvitationEnds(t *testing.T) {
 		"invite again": func(a *testAgent) { a.invite("initech") },
 		"leave":        (*testAgent).leave,
 	} {
-		w, agents := founded(t, "acme", "globex")
-		acme, globex := agents[0], agents[1]
+		w, agents := founded(t, "acme", "globex", "umbrella")
+		acme := agents[0]
 		acme.invite("initech")
-		acme.proposeTerms(withField(terms("acme", "globex")))
-		globex.receiveViews()
-		expectCode(t, globex.acceptLast(), "")
+		acme.remove("umbrella")
+		w.settle()
+		expectCode(t, agents[1].acceptLast(), "")
 		w.settle()
 		expectCode(t, errorOf(acme.CancelInvitation(acme.ctx(), &adminv1.CancelInvitationRequest{Id: "other"})), codeNoMatch)
 		acme.expect(active, 2, codeLapsed)

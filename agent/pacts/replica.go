@@ -147,6 +147,7 @@ func (r *replica) advance(next *ledger.Ledger) {
 	old := r.chain
 	r.chain = next
 	r.auditChain(old)
+	renewInvitations(r, old)
 }
 
 // reconcile derives what follows from the chain, the view, the revocations and the time.

@@ -28,9 +28,18 @@ func (r *record) withdrawReply() {
 	}
 }
 
+// isReplyCurrent reports whether the pending reply answers an open invitation as it is now. The inviter renews an invitation after a
+// change of the terms, and a reply to the earlier terms does not count for the new ones.
+func isReplyCurrent(r *replica) bool {
+	if r.Reply == nil || r.view.Invitation(r.Reply.Invitation) == nil {
+		return false
+	}
+	return r.view.Active() == nil || r.view.Active().Hash == r.Reply.Previous
+}
+
 // replyUploads returns what the hub lacks about this agent's replies.
 func (r *replica) replyUploads() (entries []ledger.Entry) {
-	if r.Reply != nil && r.view.Invitation(r.Reply.Invitation) != nil && !r.hubHas(r.Reply.signedVersion) {
+	if isReplyCurrent(r) && !r.hubHas(r.Reply.signedVersion) {
 		entries = append(entries, r.Reply.Entry)
 	}
 	for _, v := range r.view.Proposals {
@@ -154,7 +163,7 @@ func (s *Service) AcceptInvitation(ctx context.Context, req *adminv1.AcceptInvit
 		if !strings.HasPrefix(invitationHash(inv), strings.ToLower(req.Hash)) {
 			return adminrpc.Refusedf(adminrpc.CodeStale, "the invitation is not the one that was previewed").WithHint("review it again")
 		}
-		if r.Reply == nil || r.Reply.Invitation != inv.ID {
+		if !isReplyCurrent(r) || r.Reply.Invitation != inv.ID {
 			if err := r.reply(code, inv); err != nil {
 				return refusal(err)
 			}

@@ -4,7 +4,7 @@
 //
 // The service trusts only signatures. It uses a ledger only if that lists this agent's key, never
 // drops a version that it has stored, and signs nothing without an operator's command, except the
-// authentic reply to one of its own invitations.
+// authentic reply to one of its own invitations, and such an invitation again after the operator has changed its terms.
 //
 // Every change of a pact goes through Service.update, which derives the consequences (replica.go),
 // writes the file, and only then publishes the result. A separate goroutine uploads whatever the hub
@@ -87,6 +87,7 @@ type Service struct {
 
 	mu        sync.Mutex // never held during a call to the hub
 	replicas  map[crdt.Pact]*replica
+	drafts    []*pact.Pact // see SetDrafts
 	keyring   *keyring.Keyring
 	links     map[string]*link // by name; see linkLocked
 	following bool             // Follow has been called, so a link without a client is not in the agent's file

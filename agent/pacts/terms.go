@@ -10,8 +10,11 @@ import (
 
 // Terms returns the version of a pact that a new binding is written for, and that version's agents. It
 // is the first of these that has this site as a member: the active version, the newest open proposal,
-// the newest open invitation. The pact is nil if there is none, or if this agent no longer takes part.
+// the newest open invitation, a draft. The pact is nil if there is none, or if this agent no longer takes part.
 func (s *Service) Terms(name crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) {
+	if p := findDraft(s, name); p != nil {
+		return p, nil
+	}
 	r, err := s.find(string(name))
 	if err != nil || r.isOver() {
 		return nil, nil

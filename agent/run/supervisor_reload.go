@@ -127,15 +127,38 @@ func (s *Supervisor) Commit(ctx context.Context, c *bindingfile.Change, sign fun
 	})
 }
 
-// FormerPairs is [Systems.FormerPairs]. The results are empty if the system is not running.
+// FormerPairs is [Systems.FormerPairs]. The results are empty if no agent is running.
 func (s *Supervisor) FormerPairs(ctx context.Context, system string, keys []connectors.Key) (ids map[crdt.RecordID]bool, links map[connectors.Key]shadow.Former, err error) {
 	err = s.do(ctx, func(context.Context) (err error) {
-		if s.agent != nil && s.agent.Systems.Running[system] != nil {
+		if s.agent != nil {
 			ids, links, err = s.agent.Systems.FormerPairs(system, keys)
 		}
 		return err
 	})
 	return ids, links, err
+}
+
+// FindLinked returns those of keys whose local records one of the systems has linked.
+func (s *Supervisor) FindLinked(ctx context.Context, systems []string, keys []connectors.Key) (linked map[connectors.Key]bool, err error) {
+	linked = map[connectors.Key]bool{}
+	err = s.do(ctx, func(context.Context) error {
+		if s.db == nil {
+			return nil
+		}
+		return s.db.View(func(tx store.Tx) error {
+			for _, system := range systems {
+				for _, key := range keys {
+					_, ok, err := shadow.ByKey(tx, system, key)
+					if err != nil {
+						return err
+					}
+					linked[key] = linked[key] || ok
+				}
+			}
+			return nil
+		})
+	})
+	return linked, err
 }
 
 // CountReceived returns the number of local records that came from the partners in a pact, which may have ended.

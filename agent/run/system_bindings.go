@@ -118,8 +118,8 @@ func (set *Systems) ConfiguredSystems() (all []editor.System) {
 		}
 		if running := set.Running[c.Name]; running != nil {
 			s.Header = &running.Binding.Header
-		} else if !s.Header.HasPact(set.config.Pacts) && set.config.Hooks.Terms != nil {
-			s.Pact, _ = set.config.Hooks.Terms(s.Header.Pact())
+		} else if !s.Header.HasPact(set.config.Pacts) {
+			s.Pact = draftTerms(set, s.Header.Pact())
 		}
 		all = append(all, s)
 	}

@@ -239,7 +239,7 @@ func coreNeighbor(n binding.Neighbor, b *binding.Binding, p *pact.Pact) model.Ne
 
 // titleOf returns model.System.Title.
 func titleOf(s *spec.System) string {
-	return names.Product(s.Connector.Name, s.Connector.Title, s.BindingHeader().Connection())
+	return names.Product(s.Connector.Setup.IsGeneric || s.Connector.Name == "", s.Connector.Title, s.BindingHeader().Connection())
 }
 
 // neighborsOf returns the current bindings of a system's neighbors. One that does not run yet counts too,
@@ -296,7 +296,11 @@ func (set *Systems) configuredByType(waiting bool) map[crdt.Type][]*binding.Head
 		if running := set.Running[c.Name]; running != nil {
 			h = &running.Binding.Header
 		}
-		if p := set.config.Pact(h.Pact()); p != nil && (waiting || !c.AwaitStart) {
+		p := set.config.Pact(h.Pact())
+		if waiting && isDraft(set, &c) {
+			p = draftTerms(set, h.Pact())
+		}
+		if p != nil && (waiting || !c.AwaitStart) {
 			byType[h.RecordIn(p)] = append(byType[h.RecordIn(p)], h)
 		}
 	}
@@ -355,10 +359,13 @@ func (set *Systems) sourceOf(s *System, addresses map[string]string, byType map[
 	return source
 }
 
-// FormerPairs returns the shared records whose pairs a running system continues once its sync has started, if they match. It also returns
+// FormerPairs returns the shared records whose pairs a waiting system continues once its sync has started, if they match. It also returns
 // the former links of some local records that are among those.
 func (set *Systems) FormerPairs(system string, keys []connectors.Key) (ids map[crdt.RecordID]bool, links map[connectors.Key]shadow.Former, err error) {
-	s := set.Running[system]
+	s := cmp.Or(set.Running[system], draftSystem(set, system))
+	if s == nil {
+		return nil, nil, nil
+	}
 	lineage := set.sourceOf(s, addressesOf(set.config.Connections), set.configuredByType(true)).Lineage
 	if lineage.IsAlone() || len(s.Pact.Key) > 0 { // the partner is not known yet, or the records are linked by their keys
 		return nil, nil, nil
@@ -376,6 +383,33 @@ func (set *Systems) FormerPairs(system string, keys []connectors.Key) (ids map[c
 		return err
 	})
 	return ids, links, err
+}
+
+// draftTerms returns the terms of a pact that is not active, or nil.
+func draftTerms(set *Systems, name crdt.Pact) *pact.Pact {
+	if set.config.Hooks.Terms == nil {
+		return nil
+	}
+	terms, _ := set.config.Hooks.Terms(name)
+	return terms
+}
+
+// draftSystem returns a system of a draft with its binding and its pact, and nothing else. It returns nil if that has an error.
+func draftSystem(set *Systems, name string) *System {
+	c := lists.Find(set.Configured, func(c spec.System) bool { return c.Name == name && isDraft(set, &c) })
+	if c.Name == "" || c.IsDeferred() {
+		return nil
+	}
+	terms := draftTerms(set, c.BindingHeader().Pact())
+	if terms == nil {
+		return nil
+	}
+	s := &System{config: &c}
+	if s.Binding, _ = c.FileBinding([]*pact.Pact{terms}); s.Binding == nil {
+		return nil
+	}
+	s.Pact, s.Capabilities = terms.ViewFor(s.Binding.Record()), c.Capabilities
+	return s
 }
 
 // addressesOf returns the address of each connection, by name.

@@ -49,6 +49,7 @@ func LoadSystems(c *spec.Config, db store.Store) (*Systems, error) {
 	set.KeptLogs = map[string]*atomic.Pointer[adminv1.KeptLog]{}
 	set.keyring.Store(c.Keyring)
 	set.loadObjects()
+	dropDraftNeighbors(set)
 	set.Configured = slices.Clone(c.Systems)
 	if err := db.Update(set.selectSystems); err != nil {
 		return nil, err
@@ -88,10 +89,30 @@ func LoadSystems(c *spec.Config, db store.Store) (*Systems, error) {
 	return set, db.View(set.loadSources)
 }
 
-// selectSystems adds each configured system to set.Running or set.stopped.
+// isDraft reports whether a system belongs to a setup that has neither been started nor an active pact. That is no sync yet.
+func isDraft(set *Systems, s *spec.System) bool {
+	return s.AwaitStart && set.config.Pact(s.BindingHeader().Pact()) == nil
+}
+
+// dropDraftNeighbors keeps the drafts from affecting the syncs of the same records.
+func dropDraftNeighbors(set *Systems) {
+	drafts := map[string]bool{}
+	for i := range set.config.Systems {
+		drafts[set.config.Systems[i].Name] = isDraft(set, &set.config.Systems[i])
+	}
+	set.config.Systems = slices.Clone(set.config.Systems) // the next agent may have their pacts
+	for i, s := range set.config.Systems {
+		set.config.Systems[i].Neighbors = lists.Without(s.Neighbors, func(n binding.Neighbor) bool { return drafts[n.System()] })
+	}
+}
+
+// selectSystems adds each configured system to set.Running or set.stopped, except for the drafts.
 func (set *Systems) selectSystems(tx store.Tx) error {
 	withinCompany := ownersOf(set).WithinCompany(headersOf(set), set.config.Pacts)
 	for _, c := range set.config.Systems {
+		if isDraft(set, &c) {
+			continue
+		}
 		if c.IsDeferred() {
 			set.stopped = append(set.stopped, stoppedSystem{name: c.Name, header: c.BindingHeader()}) // set.unloaded has the reason
 			continue

@@ -2,7 +2,6 @@ package setup
 
 import (
 	"maps"
-	"net/netip"
 	"net/url"
 	"path"
 	"path/filepath"
@@ -13,71 +12,18 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-const (
-	keyURL        = "url"
-	keyDeployment = optionPrefix + "deployment"
-	keyPortal     = optionPrefix + "portal"
-)
-
-// jiraPage matches the pages of Jira. Data Center may be installed under /jira, which Cloud puts before some of its pages.
-var jiraPage = regexp.MustCompile(`/(jira/(software|servicedesk|core|your-work|for-you)\b|(browse|projects)/[A-Z]|secure/.*\.jspa|issues/$|servicedesk/customer/|rest/api/)`)
-
-// pagePaths matches, by connector, the place in a path at which a page of the product begins. The part before it is
-// kept, because a system may be installed under a path. Other pages are found by trying; see parentAddresses.
-var pagePaths = map[string]*regexp.Regexp{
-	"azuredevops":     regexp.MustCompile(`/[^/]+/_(backlogs|boards|git|queries|sprints|workitems)\b`),
-	"jira":            jiraPage,
-	"jsm":             jiraPage,
-	"redmine":         regexp.MustCompile(`/(projects/.|issues/\d|my/(account|api_key|page)$|login$)`),
-	"rt":              regexp.MustCompile(`/((Admin|Dashboards|Prefs|Search|Ticket|REST)/|index\.html$)`),
-	"servicedeskplus": regexp.MustCompile(`/(app/|ui/|api/v3\b|\w+\.do$)`),
-	"servicenow":      regexp.MustCompile(`/(now/|api/now\b|[\w$]+\.do$)`),
-	"woocommerce":     regexp.MustCompile(`/wp-(admin|json)\b`),
-	"zendesk":         regexp.MustCompile(`/(agent|admin|hc|api/v2)(/|$)`),
-}
-
-// apiRule leads from the pages of a product to its API. The pattern is for a host and a path, and the template is
-// that of regexp.Expand.
-type apiRule struct {
-	pattern  *regexp.Regexp
-	template string
-}
-
-func apiAt(pattern, template string) apiRule {
-	return apiRule{regexp.MustCompile(`^` + pattern + `(/|$)`), template}
-}
-
-// apiRules has, by connector, the rules that do not follow from connectors.Spec.Address. The first that matches applies.
-var apiRules = map[string][]apiRule{
-	"azuredevops": {
-		apiAt(`dev\.azure\.com/([^/]+)`, "dev.azure.com/$1"),
-		apiAt(`([\w-]+\.visualstudio\.com(?:/DefaultCollection)?)`, "$1"),
-	},
-	"caldav": {apiAt(`(.+?)(?:/index\.php)?/apps/calendar`, "$1/remote.php/dav")}, // Nextcloud
-	"github": {
-		apiAt(`(?:api\.)?([\w-]+\.ghe\.com)`, "api.$1"),
-		apiAt(`(api\.[^/]+)`, "$1"),
-		apiAt(`([^/]+)/api/v3`, "$1/api/v3"),
-		apiAt(`([\w.-]+\.[a-z]+(?::\d+)?)`, "$1/api/v3"), // Enterprise Server
-	},
-	"hubspot":    {apiAt(`app(?:-\w+)?\.hubspot\.com`, "api.hubapi.com"), apiAt(`api\.hubapi\.com`, "api.hubapi.com")},
-	"mailchimp":  {apiAt(`(\w+)\.(?:admin|api)\.mailchimp\.com`, "$1.api.mailchimp.com")},
-	"salesforce": {apiAt(`([\w.-]+)\.(?:lightning\.force|my\.salesforce-setup)\.com`, "$1.my.salesforce.com")},
-	"shopify":    {apiAt(`admin\.shopify\.com/store/([\w-]+)`, "$1.myshopify.com")},
-	"slack":      {apiAt(`(?:[\w.-]+\.)?(slack(?:-gov)?\.com)`, "$1")},
-}
+const keyURL = "url"
 
 // serverAddress returns the address of a server as SaveConnection first tries it. It adds a missing scheme, and turns the
 // address of a page that was copied from a browser into that of the API. It leaves invalid addresses for the validation
 // to reject.
 func serverAddress(spec connectors.Spec, text string) string {
-	connector := spec.Name
-	if text = strings.TrimSpace(text); text == "" || hasScheme(text, "file") || connector == "csv" || connector == "sqlite" {
+	if text = strings.TrimSpace(text); text == "" || hasScheme(text, "file") || isLocal(spec) {
 		return text
 	}
-	text = withScheme(connector, text)
+	text = withScheme(spec, text)
 	u, err := url.Parse(text)
-	if err != nil || u.User != nil || !hasPages(connector, u) {
+	if err != nil || u.User != nil || !hasPages(spec, u) {
 		return text
 	}
 	u.RawQuery, u.ForceQuery, u.Fragment = "", false, ""
@@ -85,12 +31,12 @@ func serverAddress(spec connectors.Spec, text string) string {
 		return hosted
 	}
 	place := strings.ToLower(u.Host) + u.EscapedPath()
-	for _, rule := range apiRules[connector] {
-		if match := rule.pattern.FindStringSubmatchIndex(place); match != nil {
-			return u.Scheme + "://" + string(rule.pattern.ExpandString(nil, rule.template, place, match))
+	for _, rule := range spec.Setup.APIs {
+		if match := rule.Page.FindStringSubmatchIndex(place); match != nil {
+			return u.Scheme + "://" + string(rule.Page.ExpandString(nil, rule.API, place, match))
 		}
 	}
-	if page := pagePaths[connector]; page != nil {
+	if page := spec.Setup.Pages; page != nil {
 		if at := page.FindStringIndex(u.Path); at != nil {
 			u.Path = u.Path[:at[0]]
 		}
@@ -98,19 +44,24 @@ func serverAddress(spec connectors.Spec, text string) string {
 	return u.String()
 }
 
-func withScheme(connector, text string) string {
+// isLocal reports whether an address without a scheme is a path on the agent's machine.
+func isLocal(spec connectors.Spec) bool {
+	return spec.Setup.Address == connectors.AddressDirectory || spec.Setup.Address == connectors.AddressDatabaseFile
+}
+
+func withScheme(spec connectors.Spec, text string) string {
 	if text = strings.TrimPrefix(strings.TrimSpace(text), "jdbc:"); strings.Contains(text, "://") {
 		return text
 	}
-	if connector == "mysql" || connector == "postgres" {
-		return connector + "://" + text
+	if scheme, _, _ := strings.Cut(spec.Address, "://"); spec.Setup.Address == connectors.AddressDatabase {
+		return scheme + "://" + text
 	}
 	return "https://" + text
 }
 
 // hasPages reports whether an address may be that of a page. Otherwise each part of it is needed.
-func hasPages(connector string, u *url.URL) bool {
-	return (u.Scheme == "http" || u.Scheme == "https") && !slices.Contains([]string{"webhook", "rest", "external"}, connector)
+func hasPages(spec connectors.Spec, u *url.URL) bool {
+	return (u.Scheme == "http" || u.Scheme == "https") && spec.Setup.Address == connectors.AddressWeb
 }
 
 // tenantPlaceholder matches a host such as COMPANY.zendesk.com.
@@ -152,9 +103,9 @@ const maxParents = 8
 
 // parentAddresses returns the addresses above one that may be a page, the nearest first. In that order, the credentials
 // never reach another application above the system on the same host.
-func parentAddresses(connector, address string) (parents []string) {
+func parentAddresses(spec connectors.Spec, address string) (parents []string) {
 	u, err := url.Parse(address)
-	if err != nil || !hasPages(connector, u) {
+	if err != nil || !hasPages(spec, u) {
 		return nil
 	}
 	for u.Path = strings.TrimRight(u.Path, "/"); u.Path != ""; {
@@ -168,44 +119,27 @@ func parentAddresses(connector, address string) (parents []string) {
 // that of one of its pages.
 func IsAddressOf(spec connectors.Spec, text, stored string) bool {
 	address, stored := serverAddress(spec, text), strings.TrimRight(serverAddress(spec, stored), "/")
-	return strings.TrimRight(address, "/") == stored || slices.Contains(parentAddresses(spec.Name, address), stored)
+	return strings.TrimRight(address, "/") == stored || slices.Contains(parentAddresses(spec, address), stored)
 }
 
-var (
-	jiraCloud = regexp.MustCompile(`^[^/]+\.(atlassian\.(net|com)|atlassian-us-gov-mod\.net|jira\.com)(/|$)|/jira/(software|servicedesk|core)/`)
-	portal    = regexp.MustCompile(`/app/([^/]+)`)
-)
-
 // impliedSettings returns the settings that follow from the address that a user has entered, and from the way to sign in.
-func impliedSettings(connector, text string, method connectors.AuthMethod, username string) map[string]string {
-	u, err := url.Parse(withScheme(connector, text))
-	if err != nil {
+func impliedSettings(spec connectors.Spec, text string, method connectors.AuthMethod, username string) map[string]string {
+	u, err := url.Parse(withScheme(spec, text))
+	if err != nil || spec.Setup.ImpliedOptions == nil {
 		return nil
 	}
-	switch connector {
-	case "jira", "jsm":
-		_, err := netip.ParseAddr(u.Hostname())
-		// Cloud can have a company's own domain, but then its users have e-mail addresses.
-		isOwnServer := err != nil && u.Hostname() != "localhost" && !strings.Contains(username, "@")
-		if !jiraCloud.MatchString(u.Host+u.Path) && (isOwnServer || method == connectors.AuthToken) {
-			return map[string]string{keyDeployment: "datacenter"}
-		}
-	case "servicedeskplus":
-		if method == connectors.AuthToken {
-			return map[string]string{keyDeployment: "onprem"}
-		}
-		if match := portal.FindStringSubmatch(u.Path); match != nil {
-			return map[string]string{keyPortal: match[1]}
-		}
+	settings := map[string]string{}
+	for key, value := range spec.Setup.ImpliedOptions(u, method, username) {
+		settings[optionPrefix+key] = value
 	}
-	return nil
+	return settings
 }
 
 // pageWords returns the parts of the address that a user has entered which follow the system's own address.
-func pageWords(connector, text, address string) []string {
-	page, err := url.Parse(withScheme(connector, text))
+func pageWords(spec connectors.Spec, text, address string) []string {
+	page, err := url.Parse(withScheme(spec, text))
 	base, baseErr := url.Parse(address)
-	if err != nil || baseErr != nil || !hasPages(connector, page) {
+	if err != nil || baseErr != nil || !hasPages(spec, page) {
 		return nil
 	}
 	rest := page.Path
@@ -234,7 +168,7 @@ func projectIn(words []string, key string, titles map[string]string) string {
 	}
 	// The account's list lacks the public repositories of others.
 	hasOwners := key == "repository" || slices.ContainsFunc(slices.Collect(maps.Keys(titles)), func(value string) bool { return strings.Index(value, "/") > 0 })
-	if end := slices.Index(words, "-"); hasOwners && end > 1 { // as in GitLab
+	if end := slices.Index(words, "-"); hasOwners && end > 1 { // a dash ends the path of a project with subgroups
 		return strings.Join(words[:end], "/")
 	}
 	if hasOwners && len(words) > 1 && !slices.Contains([]string{"api", "orgs", "org", "user", "users", "settings", "explore", "dashboard", "groups", "admin", "-"}, words[0]) {

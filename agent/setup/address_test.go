@@ -158,6 +158,7 @@ func TestServerAddress(t *testing.T) {
 }
 
 func TestImpliedSettings(t *testing.T) {
+	specs := must(all.Specs())
 	for _, c := range []struct{ connector, address, method, username, want string }{
 		{"jira", "acme.atlassian.net/browse/OPS-1", "client_credentials", "", "map[]"},
 		{"jira", "https://jira.acme.example/browse/OPS-1", "client_credentials", "", "map[options.deployment:datacenter]"},
@@ -167,7 +168,7 @@ func TestImpliedSettings(t *testing.T) {
 		{"servicedeskplus", "https://sdpondemand.manageengine.com/app/itdesk/ui/requests", "client_credentials", "", "map[options.portal:itdesk]"},
 		{"servicedeskplus", "https://desk.acme.example/WorkOrder.do?woID=1", "token", "", "map[options.deployment:onprem]"},
 	} {
-		if got := fmt.Sprint(impliedSettings(c.connector, c.address, connectors.AuthMethod(c.method), c.username)); got != c.want {
+		if got := fmt.Sprint(impliedSettings(specs[c.connector], c.address, connectors.AuthMethod(c.method), c.username)); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.address, got, c.want)
 		}
 	}
@@ -195,7 +196,7 @@ func TestProjectOfAPage(t *testing.T) {
 		for value := range strings.SplitSeq(c.listed, ",") {
 			titles[value] = value
 		}
-		if got := projectIn(pageWords(spec.Name, c.page, serverAddress(spec, c.page)), options.Describe(spec.Scope)[0].Name, titles); got != c.want {
+		if got := projectIn(pageWords(spec, c.page, serverAddress(spec, c.page)), options.Describe(spec.Scope)[0].Name, titles); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.page, got, c.want)
 		}
 	}

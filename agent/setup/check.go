@@ -20,7 +20,15 @@ func (s *Service) CheckSetup(ctx context.Context, req *adminv1.CheckSetupRequest
 		return &adminv1.CheckSetupResponse{Checks: []*adminv1.Problem{{Severity: problem.Critical, Message: err.Error(), Remedy: "correct the file"}}}, nil //nolint:nilerr // it is the check's result
 	}
 	c := &loaded.Config
-	defer func() { _ = c.CloseConnections() }() // they have only been read, or cleaned up
+	defer func() { _ = c.CloseConnections() }()                                                           // they have only been read, or cleaned up
+	if terms, _ := s.config.Pacts.Terms(crdt.Pact(req.Pact)); terms != nil && c.Pact(terms.Name) == nil { // a draft, or an invitation
+		c.Pacts = append(c.Pacts, terms)
+		for i := range c.Systems {
+			if h := c.Systems[i].BindingHeader(); h.Pact() == terms.Name {
+				c.Systems[i].Binding, _ = h.Compile(terms) // the preview has the errors
+			}
+		}
+	}
 	systems := lists.Filter(c.Systems, func(system agent.System) bool { return string(system.BindingHeader().Pact()) == req.Pact })
 	if req.Trial {
 		if len(systems) == 0 {

@@ -71,6 +71,7 @@ func (s *Service) describeConnection(files *config.AgentFiles, name string) (*ad
 	}
 	c := s.describeConnector(spec)
 	info := &adminv1.ConnectionInfo{Name: name, Connector: c.Name, Title: c.Title, FileOnly: c.FileOnly, Settings: map[string]string{keyMethod: methodNone}}
+	info.Generic, info.SecretAddress = spec.Setup.IsGeneric, spec.Setup.Address == connectors.AddressSecretEndpoint
 	if _, ok := lookup(files.Document, name, "auth"); ok {
 		method, _ := lookup(files.Document, name, keyMethod)
 		username, _ := lookup(files.Document, name, keyUsername)
@@ -189,7 +190,7 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 		given["url"] = s.completeAddress(c.spec, text)
 		c.page = text
 	}
-	for key, value := range impliedSettings(c.spec.Name, cmp.Or(c.page, old.Settings[keyURL]), connectors.AuthMethod(method.Method), given[keyUsername]) {
+	for key, value := range impliedSettings(c.spec, cmp.Or(c.page, old.Settings[keyURL]), connectors.AuthMethod(method.Method), given[keyUsername]) {
 		// A connection that works without the setting keeps working.
 		if _, hasAddress := given[keyURL]; hasAddress && given[key] == "" && (req.Connector != "" || old.Settings[key] == value) {
 			given[key] = value
@@ -242,7 +243,7 @@ func (s *Service) planRepeat(files *config.AgentFiles, req *adminv1.SaveConnecti
 	page := settings[keyURL]
 	if address, _ := lookup(files.Document, req.Name, keyURL); page != "" && IsAddressOf(spec, page, address) {
 		settings[keyURL] = address
-		for key, value := range impliedSettings(spec.Name, page, connectors.AuthMethod(settings[keyMethod]), settings[keyUsername]) {
+		for key, value := range impliedSettings(spec, page, connectors.AuthMethod(settings[keyMethod]), settings[keyUsername]) {
 			settings[key] = cmp.Or(settings[key], value)
 		}
 	}
@@ -279,7 +280,7 @@ func (s *Service) planSettings(c *connectionChange, settings []*adminv1.Connecto
 		value, problem := parseSetting(setting, text)
 		if problem == "" && setting.Key == "url" {
 			if problem = s.checkAddress(text); problem == "" {
-				problem = s.checkFileKind(c.spec.Name, text)
+				problem = checkFileKind(s, c.spec, text)
 			}
 		}
 		if problem != "" {
@@ -396,7 +397,7 @@ func (s *Service) testChange(ctx context.Context, files *config.AgentFiles, c *c
 	if !lacksAPI(err) || c.page == "" || !c.redirected {
 		return text, first
 	}
-	for _, address := range parentAddresses(c.spec.Name, c.to[keyURL]) {
+	for _, address := range parentAddresses(c.spec, c.to[keyURL]) {
 		other, setting := *c, keyChange{path: settingPath(c.name, keyURL), value: address}
 		other.keys = append(lists.Without(c.keys, func(k keyChange) bool { return slices.Equal(k.path, setting.path) }), setting)
 		otherText, otherEnv, err := s.loadChange(files, &other)
@@ -425,7 +426,7 @@ func lacksAPI(err error) bool {
 
 // findProject returns SaveConnectionResponse.Project for a saved change.
 func (s *Service) findProject(ctx context.Context, c *connectionChange) string {
-	words, keys := pageWords(c.spec.Name, c.page, c.to[keyURL]), options.Describe(c.spec.Scope)
+	words, keys := pageWords(c.spec, c.page, c.to[keyURL]), options.Describe(c.spec.Scope)
 	if len(words) == 0 || len(keys) == 0 || !keys[0].Required { // a ticket's page is no reason to sync only its group
 		return ""
 	}

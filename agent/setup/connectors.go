@@ -41,8 +41,11 @@ func (s *Service) describeConnector(spec connectors.Spec) *adminv1.ConnectorInfo
 	info := &adminv1.ConnectorInfo{
 		Name: spec.Name, Title: spec.Title, Summary: spec.Summary, TestedAgainst: spec.TestedAgainst, Objects: spec.Objects,
 		Pacts: builtin.Supported(spec), Scope: describeOptions("", spec.Scope), Preparation: spec.Preparation,
-		Tier: string(spec.Tier), FileHosts: spec.FileHosts, WriteOnly: spec.WriteOnly, DefaultTables: defaultObjects[spec.Name],
+		Tier: string(spec.Tier), FileHosts: spec.FileHosts, WriteOnly: spec.WriteOnly, DefaultTables: spec.Setup.Tables,
+		UsualScope: spec.Setup.UsualScope, AllFilesHelp: spec.Setup.AllFiles,
 	}
+	logo := spec.Setup.Logo
+	info.Logo = &adminv1.Logo{Color: logo.Color, Letters: logo.Letters, Path: logo.Path, Icon: logo.Icon, Wide: logo.Wide}
 	info.UntypedColumns, info.Group = hasUntypedColumns(spec), cmp.Or(spec.Group, "Other")
 	info.Database, info.HelpDesk = isDatabase(spec), info.Group == connectors.GroupHelpDesks
 	if len(info.Scope) > 0 {
@@ -93,22 +96,19 @@ func isFileOnly(spec connectors.Spec, key string) bool {
 }
 
 func isDatabase(spec connectors.Spec) bool {
-	return slices.Contains([]string{"mysql", "postgres", "sqlite"}, spec.Name)
+	return spec.Setup.Address == connectors.AddressDatabase || spec.Setup.Address == connectors.AddressDatabaseFile
 }
 
 func (s *Service) addressHelp(spec connectors.Spec) string {
-	local := fileURL(s.filesURLPath())
-	example := cmp.Or(spec.Address, map[string]string{
-		"csv":    local + " for the files that you put into " + s.path(filesDir) + " on Entente's machine, or sftp://HOST/DIRECTORY",
-		"sqlite": local + "/NAME.db, after you have put the database into " + s.path(filesDir) + " on Entente's machine",
-	}[spec.Name])
-	switch {
-	case spec.Group != connectors.GroupDatabases && !slices.Contains([]string{"caldav", "webhook", "rest", "external"}, spec.Name):
+	switch example := spec.Address; {
+	case spec.Setup.AddressHelp != "":
+		return strings.NewReplacer("{url}", fileURL(s.filesURLPath()), "{dir}", s.path(filesDir)).Replace(spec.Setup.AddressHelp)
+	case spec.Setup.Address == connectors.AddressWeb:
 		return strings.TrimSuffix("paste the address of any page of "+spec.Title+", or enter one such as "+example, ", or enter one such as ")
 	case example == "":
 		return "the system's base address, without a user name or password"
 	}
-	return "such as " + example
+	return "such as " + spec.Address
 }
 
 // NewPeopleKey is the scope setting of a CRM that says whether a new person becomes a lead or a contact. Its first
@@ -134,7 +134,7 @@ func describeOptions(prefix string, prototype any) (all []*adminv1.ConnectorSett
 }
 
 func describeAuth(spec connectors.Spec, method connectors.AuthMethod) *adminv1.ConnectorAuth {
-	labels := SignInLabelsOf(spec.Name, method)
+	labels := spec.Setup.SignInWith(method)
 	out := &adminv1.ConnectorAuth{
 		Method: cmp.Or(string(method), methodNone), Title: labels.Method, SecretLabel: labels.Secret, Login: method == connectors.AuthAuthorizationCode,
 	}
@@ -159,11 +159,10 @@ func describeAuth(spec connectors.Spec, method connectors.AuthMethod) *adminv1.C
 		out.SecretIsKey = true
 		add("auth.client_id", "App ID", "", "")
 	case connectors.AuthClientCredentials, connectors.AuthAuthorizationCode, connectors.AuthJWTBearer:
-		if method == connectors.AuthClientCredentials && (spec.Name == "jira" || spec.Name == "jsm") {
-			// The defaults of spec.OAuth are for the sign-in of a user.
-			add("auth.client_id", "Client ID", "of the service account's OAuth 2.0 credential", "")
-			add("auth.token_url", "Token URL", "", spec.OAuth.TokenURL+", and on Data Center the server's own")
-			add("auth.scopes", "OAuth scopes", "", "WRITE; only for Data Center")
+		if own := labels.OAuth; own != nil {
+			add("auth.client_id", "Client ID", labels.ClientID, "")
+			add("auth.token_url", "Token URL", "", own.TokenURL)
+			add("auth.scopes", "OAuth scopes", "", strings.Join(own.Scopes, ", "))
 			break
 		}
 		add("auth.client_id", "Client ID", "of the OAuth app that you have registered in "+spec.Title, "")

@@ -32,7 +32,7 @@ const (
 // newCount returns the parts of a binding's count that need none of its records. withinCompany means that this agent
 // also has the sync's other side.
 func (s sampler) newCount(ctx context.Context, b *binding.Binding, withinCompany bool) *adminv1.RecordCount {
-	count := &adminv1.RecordCount{Noun: s.nounOf(b), Condition: b.Match(), Manual: b.Manual()}
+	count := &adminv1.RecordCount{Noun: s.nounOf(b), Condition: b.Match(), Manual: b.Manual(), Addressee: s.addresseeOf(b)}
 	count.Unwanted = withinCompany && !slices.ContainsFunc(s.bindingsOfPact(), func(h *binding.Header) bool {
 		return h.System() != b.System() && h.RecordIn(s.terms) == b.Record()
 	})
@@ -44,6 +44,21 @@ func (s sampler) newCount(ctx context.Context, b *binding.Binding, withinCompany
 		count.Place = strings.ToValidUTF8(cmp.Or(titles[value], value), "?")
 	}
 	return count
+}
+
+// addresseeOf returns RecordCount.addressee.
+func (s sampler) addresseeOf(b *binding.Binding) string {
+	isRival := func(h *binding.Header) bool {
+		return h.Pact() != b.Pact() && h.Connection() == b.Connection() && h.Role() == b.Role()
+	}
+	if !b.Manual() || b.Role() != model.RoleProvider && !slices.ContainsFunc(s.files.Bindings, isRival) {
+		return ""
+	}
+	if other := lists.Find(s.bindingsOfPact(), func(h *binding.Header) bool { return h.System() != b.System() }); other != nil {
+		name, _, _ := strings.Cut(other.System(), model.RouteSeparator)
+		return name
+	}
+	return cmp.Or(string(partnerOf(s.terms, s.files.Site)), s.req.Partner, s.resp.GetChoices().GetPartner(), string(b.Pact()))
 }
 
 // nounOf returns what the users of a binding's system call one record.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
@@ -116,25 +117,26 @@ type generated struct {
 	Draft
 	sends      []string // only for an invitation
 	schema     connectors.Schema
-	stockRules string   // see builtin.StockTicketRules
-	listed     []string // the paths under the key bindings
+	stockRules ruletree.Rules // see builtin.StockTicketRules
+	listed     []string       // the paths under the key bindings
 }
 
-// generate returns the file for p. invitation may be nil.
-func generate(ctx context.Context, opts DraftOptions, p *pact.Pact, invitation *adminv1.PactInvitation) (*generated, error) {
+// generate returns the file for p. invited is as for [Source.Generate].
+func generate(ctx context.Context, source *Source, p *pact.Pact, invited []*adminv1.PactAgent) (out *generated, err error) {
+	out = &generated{listed: source.Bindings, schema: source.subject.Schema, stockRules: builtin.StockTicketRules(source.Spec, source.Env.Options)}
+	out.Draft, err = source.Generate(ctx, p, invited)
+	return out, err
+}
+
+// generateFor opens a system, and returns its file for p.
+func generateFor(ctx context.Context, opts DraftOptions, p *pact.Pact) (*generated, error) {
 	source, err := OpenSource(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
 	defer source.Close()
-	out := &generated{listed: source.Bindings, schema: source.subject.Schema, stockRules: builtin.StockTicketRules(source.Spec, source.Env.Options)}
-	if out.Draft, err = source.Generate(ctx, p, invitation.GetAgents()); err != nil {
-		return nil, err
-	}
-	if invitation != nil {
-		return out, out.describeEffects(ctx, source, p)
-	}
-	return out, out.headerErr
+	out, err := generate(ctx, source, p, nil)
+	return out, cmp.Or(err, out.headerErr)
 }
 
 // duplicateIn returns one of others that syncs the same records with the same pact, or nil.
@@ -147,9 +149,9 @@ func (g *generated) duplicateIn(others []*binding.Header, spec connectors.Spec, 
 	return nil
 }
 
-// isTaken reports whether the file exists, or one of others has it or the name of one of its systems.
-func (g *generated) isTaken(others []*binding.Header) bool {
-	if _, err := os.Lstat(g.File); !errors.Is(err, fs.ErrNotExist) {
+// isTaken reports whether the file of g exists and stays, or one of others has it or the name of one of its systems.
+func (c *proposal) isTaken(g *generated, others []*binding.Header) bool {
+	if _, err := os.Lstat(g.File); !errors.Is(err, fs.ErrNotExist) && !lists.ContainsBy(c.removed, (*binding.Header).File, g.File) {
 		return true
 	}
 	return slices.ContainsFunc(others, func(old *binding.Header) bool {

@@ -19,16 +19,10 @@ import (
 // This file has the job "a CRM as tables": a new sync without a built-in pact, whose first side is a CRM and whose second
 // side is a database. The CRM has the master copy, so the agent undoes each change of a table that it does not send.
 
-// defaultObjects has the objects that become tables unless the user lists others, by connector.
-var defaultObjects = map[string][]string{
-	"salesforce": {"Account", "Contact", "Lead", "Opportunity"},
-	"hubspot":    {"company", "contact", "deal"},
-}
-
 // chooseObjects recognizes the job, and replaces the names in the CRM's list of objects with those of its API.
 func chooseObjects(ctx context.Context, c *proposal) {
 	crm := c.sides[0]
-	if c.req.Builtin != "" || len(c.sides) != 2 || defaultObjects[crm.spec.Name] == nil || !isDatabase(c.sides[1].spec) {
+	if c.req.Builtin != "" || len(c.sides) != 2 || crm.spec.Setup.Tables == nil || !isDatabase(c.sides[1].spec) {
 		return
 	}
 	for _, one := range c.sides {
@@ -45,7 +39,7 @@ func chooseObjects(ctx context.Context, c *proposal) {
 	case hasFixedObjects && part.Object != "":
 		names, part.Object = []string{part.Object}, ""
 	case len(names) == 0:
-		names = lists.Filter(defaultObjects[crm.spec.Name], func(name string) bool { return hasFixedObjects || len(scopes) == 0 || scopes[name] != "" })
+		names = lists.Filter(crm.spec.Setup.Tables, func(name string) bool { return hasFixedObjects || len(scopes) == 0 || scopes[name] != "" })
 	}
 	if len(names) == 0 {
 		c.rejectf(0, "", "name the objects to keep as tables; the account can use %s", english.WordSeries(lists.SortedKeys(scopes), "and"))
@@ -67,7 +61,7 @@ func recognizeExport(c *proposal) {
 	}
 	for i, database := range c.sides {
 		crm := c.sides[1-i].spec.Name
-		if _, hasIDs := c.terms.Field(scaffold.IDField(crm)); !hasIDs || defaultObjects[crm] == nil || !isDatabase(database.spec) {
+		if _, hasIDs := c.terms.Field(scaffold.IDField(crm)); !hasIDs || c.sides[1-i].spec.Setup.Tables == nil || !isDatabase(database.spec) {
 			continue
 		}
 		database.opts.CRM = crm
@@ -223,7 +217,7 @@ func editDeletes(ctx context.Context, c *proposal) error {
 
 // describeDeletes returns the sentences that say what deleting does on each side of a CRM as tables.
 func describeDeletes(c *proposal, sends bool) []string {
-	crm := lists.Find(c.bindingsOfPact(), func(h *binding.Header) bool { return defaultObjects[h.Connector()] != nil })
+	crm := lists.Find(c.bindingsOfPact(), func(h *binding.Header) bool { return c.specOf(c.files, h).Setup.Tables != nil })
 	if crm == nil {
 		return nil
 	}

@@ -9,13 +9,13 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/lists"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // pairEqualNames pairs the statuses, priorities and types that have the same name in both systems of a site's own sync. All
@@ -35,19 +35,13 @@ func (c *proposal) pairEqualNames(context.Context) error {
 		}
 		a.pairWith(b)
 		b.pairWith(a)
-		for _, one := range []*choices{a, b} {
-			if one.Err != nil {
-				return one.Err
-			}
-			one.file.Text = []byte(one.Text)
-		}
 	}
 	return nil
 }
 
 // choices is the table of one field in a generated binding.
 type choices struct {
-	yamlfile.Editor
+	ruletree.Rules
 	file   *generated
 	field  *pact.Field
 	local  connectors.FieldSchema
@@ -56,16 +50,15 @@ type choices struct {
 
 // openChoices returns nil unless the side maps f to one local field by a table.
 func openChoices(one *side, p *pact.Pact, f *pact.Field) *choices {
-	text := string(one.file.Text)
-	all, _ := binding.LoadAll("", one.file.Text, p) // the binding of a tolerated mistake gets no pairs
+	all, _ := binding.LoadAll("", one.file.rules.Bytes(), p) // the binding of a tolerated mistake gets no pairs
 	if len(all) != 1 || len(all[0].Locals(f.Name)) != 1 {
 		return nil
 	}
 	local, _ := one.file.schema.Field(all[0].Locals(f.Name)[0])
-	if local.Kind != connectors.FieldEnum || yamlfile.Extract(text, "fields", string(f.Name), "map") == "" {
+	if local.Kind != connectors.FieldEnum || !one.file.rules[0].HasRule(string(f.Name), "map") {
 		return nil
 	}
-	return &choices{yamlfile.Editor{Text: text}, one.file, f, local, all[0].ForSystem(one.file.schema, connectors.Capabilities{})}
+	return &choices{one.file.rules[0], one.file, f, local, all[0].ForSystem(one.file.schema, connectors.Capabilities{})}
 }
 
 func (c *choices) label(local string) string {
@@ -118,7 +111,7 @@ func (c *choices) pairWith(target *choices) {
 		c.setRow(own, mapping.RowSend, from)
 		target.setRow(own, mapping.RowSet, to)
 		if constants := builtin.WaitingConstants(target.file.stockRules, target.file.schema, to); name == "status" && len(constants) > 0 {
-			target.Set(yamlfile.FormatMapping(constants), "fields", string(name), "with", own)
+			target.SetInRule(string(name), constants, "with", own)
 		}
 	}
 }
@@ -133,6 +126,6 @@ func (c *choices) hasOtherFinished(local string) bool {
 }
 
 func (c *choices) setRow(own string, kind mapping.RowKind, local string) {
-	c.Set("{"+string(kind)+": "+yamlfile.FormatText(local)+"}", "fields", string(c.field.Name), "map", own)
-	c.Set("", "tests") // they expect the rules of the ready binding
+	c.SetInRule(string(c.field.Name), map[string]string{string(kind): local}, "map", own)
+	c.RemoveTests()
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
@@ -72,6 +73,8 @@ type DraftOptions struct {
 	WithFile bool
 	// ScopeFlag precedes KEY=VALUE in advice about a file's scope. The default is "--scope ".
 	ScopeFlag string
+	// Replaces is an unfinished setup whose bindings are about to be removed, or "".
+	Replaces crdt.Pact
 	// Prepare means that the database is only prepared or followed, so the listed tables need not exist.
 	Prepare bool
 	// These are optional: the system's name, the only record type to bind, the binding's match
@@ -162,6 +165,13 @@ func OpenSource(ctx context.Context, opts DraftOptions) (*Source, error) {
 	return d, nil
 }
 
+// readNeighbors is like [config.System.Neighbors], without the bindings of Options.Replaces.
+func (d *Source) readNeighbors(name crdt.Pact) (config.Neighbors, error) {
+	n, err := d.Neighbors(name)
+	n.Bindings = slices.DeleteFunc(n.Bindings, func(h *binding.Header) bool { return h.Pact() == d.opts.Replaces })
+	return n, err
+}
+
 func (d *Source) role() crdt.Site { return cmp.Or(d.opts.Role, d.Site) }
 
 // OpenSystem is like config.OpenSystem, but also loads an object that is connectors.Deferred.
@@ -228,6 +238,9 @@ type Draft struct {
 	Warnings []string `json:"-"`
 	// Duplicate is the file of a binding next to which the agent would refuse this one, or "". See config.FindDuplicate.
 	Duplicate string `json:"-"`
+
+	// rules has the bindings of Text as trees, with any later changes. printed has the same elements in the order of Text.
+	rules, printed ruletree.File
 
 	files     fileFacts
 	headers   []*binding.Header

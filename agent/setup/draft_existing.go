@@ -1,40 +1,33 @@
 package setup
 
 import (
-	"bytes"
-	"slices"
-	"strconv"
-	"strings"
-
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// addChoices adds the options about existing records to each binding in b. They replace those of a ready binding.
-func (d *Source) addChoices(b *scaffold.Binding, p *pact.Pact) error {
-	linkBy := lists.Map(d.opts.LinkBy, strconv.Quote)
+// addChoices adds the options about existing records to each binding of a file. They replace those of a ready binding.
+func (d *Source) addChoices(file ruletree.File, p *pact.Pact) error {
 	if d.opts.SyncWith != "" {
-		setKey(b, "sync_with", "["+strconv.Quote(d.opts.SyncWith)+"]")
+		file.SetKey("sync_with", []string{d.opts.SyncWith})
 	}
 	if d.opts.PassThrough != nil && !d.Spec.WriteOnly {
-		setKey(b, "pass_through", strconv.FormatBool(*d.opts.PassThrough))
+		file.SetKey("pass_through", *d.opts.PassThrough)
 	}
 	if d.opts.OnInitialSync != "" {
-		setKey(b, "on_initial_sync", strconv.Quote(d.opts.OnInitialSync))
+		file.SetKey("on_initial_sync", d.opts.OnInitialSync)
 	}
 	if d.opts.Existing != "" {
-		setKey(b, "on_existing", strconv.Quote(d.opts.Existing))
+		file.SetKey("on_existing", d.opts.Existing)
 	}
-	if len(linkBy) > 0 {
-		setKey(b, "link_by", "["+strings.Join(linkBy, ", ")+"]")
+	if len(d.opts.LinkBy) > 0 {
+		file.SetKey("link_by", d.opts.LinkBy)
 	}
-	if d.opts.OnInitialSync == "" && d.opts.Existing == "" && len(linkBy) == 0 {
+	if d.opts.OnInitialSync == "" && d.opts.Existing == "" && len(d.opts.LinkBy) == 0 {
 		return nil
 	}
-	_, findings := binding.LoadAll("", b.Text, p)
+	_, findings := binding.LoadAll("", file.Bytes(), p)
 	optionAt := map[string]string{"/on_initial_sync": "on-initial-sync", "/on_existing": "existing", "/link_by": "existing"}
 	for _, f := range yamlfile.Errors(findings) {
 		if option, ok := optionAt[f.Path]; ok {
@@ -42,27 +35,4 @@ func (d *Source) addChoices(b *scaffold.Binding, p *pact.Pact) error {
 		}
 	}
 	return nil
-}
-
-// setKey sets a top-level key in each document of b, and moves the findings along with their lines.
-func setKey(b *scaffold.Binding, key, value string) {
-	var text []byte
-	added, shifted := 0, slices.Clone(b.Findings)
-	for i, line := range slices.Collect(bytes.Lines(b.Text)) {
-		if bytes.HasPrefix(line, []byte("fields:")) {
-			text = append(text, key+": "+value+"\n"...)
-			added++
-		}
-		if bytes.HasPrefix(line, []byte(key+":")) {
-			added--
-			continue
-		}
-		text = append(text, line...)
-		for j := range b.Findings {
-			if b.Findings[j].Line == i+1 {
-				shifted[j].Line += added
-			}
-		}
-	}
-	b.Text, b.Findings = text, shifted
 }

@@ -28,7 +28,7 @@ func (d *Source) place(subject *scaffold.System, p *pact.Pact, invited []*adminv
 	if _, ok := p.RecordType(crdt.Type(d.opts.Record)); !ok && d.opts.Record != "" {
 		return config.Neighbors{}, optionErrorf("record", "sync %s has no record type %q; choose from %s", p.Name, d.opts.Record, strings.Join(binding.TypeNames(p), ", "))
 	}
-	n, err := d.Neighbors(p.Name)
+	n, err := d.readNeighbors(p.Name)
 	if err != nil {
 		return n, err
 	}
@@ -112,34 +112,32 @@ func (d *Source) generate(ctx context.Context, subject *scaffold.System, p *pact
 	if !out.Ready && d.opts.Record == "" && len(p.Related) > 0 && d.database == nil && !d.bindsObjects(p) && !d.Spec.WriteOnly {
 		out.Guessed = binding.TypeNames(p)
 	}
-	if err := addMatch(&out.Binding, d.opts.Match, subject.Schema, p); err != nil {
+	if err := out.parse(); err != nil {
 		return out, err
 	}
-	if err := d.addLinkRule(&out.Binding, p); err != nil {
-		return out, err
-	}
-	if err := d.applyTemplate(&out, p); err != nil {
-		return out, cmp.Or(profile.compareWith(&out), err) // a replaced rule is the better explanation
-	}
-	if err := d.createVersions(ctx, &out); err != nil {
-		return out, err
-	}
-	if err := d.applyAudience(&out, p); err != nil {
-		return out, err
-	}
-	if err := d.applyAllFiles(&out, p); err != nil {
-		return out, err
-	}
-	if err := d.addChoices(&out.Binding, p); err != nil {
-		return out, err
-	}
+	err = d.applyOptions(ctx, &out, subject.Schema, p)
+	out.print()
 	for i := range out.Findings {
 		out.Findings[i].File = d.file
 	}
-	if err := profile.compareWith(&out); err != nil {
-		return out, err
+	return out, cmp.Or(profile.compareWith(&out), err) // a replaced rule is the better explanation
+}
+
+// applyOptions changes the rules of out as the options ask. schema has the fields of the system.
+func (d *Source) applyOptions(ctx context.Context, out *Draft, schema connectors.Schema, p *pact.Pact) error {
+	if err := addMatch(out.rules, d.opts.Match, schema, p); err != nil {
+		return err
 	}
-	return out, nil
+	addLinkRule(d, out, p)
+	if err := d.applyTemplate(out, p); err != nil {
+		return err
+	}
+	d.createVersions(ctx, out)
+	if err := d.applyAudience(out, p); err != nil {
+		return err
+	}
+	applyAllFiles(d, out, p)
+	return d.addChoices(out.rules, p)
 }
 
 // bindingPath returns the listed binding with the given file name, or else a path in the first

@@ -1,11 +1,9 @@
 package setup
 
 import (
-	"bytes"
-	"strconv"
-
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -13,16 +11,16 @@ import (
 
 // addMatch adds the key match to a generated binding, unless expression is empty. It fails if the
 // expression is invalid or does not fit the system's fields.
-func addMatch(b *scaffold.Binding, expression string, schema connectors.Schema, p *pact.Pact) error {
+func addMatch(file ruletree.File, expression string, schema connectors.Schema, p *pact.Pact) error {
 	if expression == "" {
 		return nil
 	}
-	if len(yamlfile.Split(b.Text)) > 1 || bytes.Contains(b.Text, []byte("\nmatch:")) {
+	if len(file) > 1 || file[0].Has("match") {
 		return optionErrorf("", "--match does not apply to a file with several bindings, or to a ready binding that has a match; "+
 			"print it with entente config init --save -, and edit match in each binding")
 	}
-	setKey(b, "match", strconv.Quote(expression))
-	compiled, findings := binding.Load("", b.Text, p)
+	file.SetKey("match", expression)
+	compiled, findings := binding.Load("", file.Bytes(), p)
 	if compiled != nil && len(schema.Fields) > 0 {
 		findings = append(findings, compiled.Checks().CheckSchema(schema)...)
 	}
@@ -32,4 +30,15 @@ func addMatch(b *scaffold.Binding, expression string, schema connectors.Schema, 
 		}
 	}
 	return nil
+}
+
+// checkConsent refuses a side that would send people without the field that may say who has unsubscribed.
+func checkConsent(c *proposal, side int) {
+	file := c.sides[side].file
+	for _, m := range file.Matches {
+		if m.IsUnsureConsent() && file.headers[0].Direction() != mapping.Receive {
+			c.rejectf(side, "", "%q may say who has unsubscribed, but Entente cannot tell what its values mean, so those people could get mail again; "+
+				"add a column named consent with the values subscribed and unsubscribed, or rename %[1]q if it means something else", m.Local)
+		}
+	}
 }

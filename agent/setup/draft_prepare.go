@@ -116,7 +116,7 @@ func (d *Source) existingScope(place *tables.Place, choice tables.Choice) map[st
 // followBindings replaces the choices that name no table by those of the connection's bindings. The others get
 // only their direction.
 func (d *Source) followBindings(p *pact.Pact, choices map[crdt.Type]tables.Choice) error {
-	neighbors, err := d.Neighbors(p.Name)
+	neighbors, err := d.readNeighbors(p.Name)
 	if err != nil {
 		return err
 	}

@@ -147,8 +147,8 @@ func (r *profileRules) compareWith(out *Draft) error {
 		return nil
 	}
 	draft, _ := yamlfile.Parse(out.File, out.Text)
-	if draft == nil { // a template can replace only a key of one line
-		return optionErrorf("template", "%s: these choices would replace a key of the profile's rules; choose another template", r.place(r.Line))
+	if draft == nil { // a profile has rules for one record type, so this is another file
+		return nil
 	}
 	var unused []string
 	for _, rule := range r.doc.Node("/fields").Entries() {
@@ -180,7 +180,7 @@ func firstReplaced(n yamlfile.Node, draft *yamlfile.Document) string {
 	case n.Shape() == yamlfile.List && len(n.Items()) > len(got.Items()):
 		return n.Path
 	}
-	if n.Shape() == yamlfile.Scalar && n.Raw() != got.Raw() {
+	if n.Shape() == yamlfile.Scalar && !n.Equal(got) {
 		return n.Path
 	}
 	children := n.Items()

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
-	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -26,6 +25,8 @@ func ExtrasFor(builtinName string, first *adminv1.SetupSide, specs ...connectors
 		return []string{"type", model.Parent, "resolution", "milestone"}
 	case strings.HasPrefix(template, "escalate-"):
 		extras = []string{model.StatusName}
+	case template == "provider" || template == "customer":
+		extras = []string{string(connectors.CategoryWaiting)} // the customer must see that a ticket waits for its answer
 	case len(specs) > 0 && (template == "" || template == "mirror" || strings.HasPrefix(template, "copy-")):
 		extras = lists.Filter(backlogFields, func(field string) bool {
 			return !slices.ContainsFunc(specs, func(spec connectors.Spec) bool { return !keepsInBacklog(spec, field) })
@@ -42,7 +43,7 @@ var backlogFields = []string{"type", model.Parent}
 
 // keepsInBacklog reports whether a connector is for an issue tracker whose ready binding has a field.
 func keepsInBacklog(spec connectors.Spec, field string) bool {
-	return spec.Group == connectors.GroupTrackers && yamlfile.Extract(builtin.StockTicketRules(spec, spec.Options), "fields", field) != ""
+	return spec.Group == connectors.GroupTrackers && builtin.StockTicketRules(spec, spec.Options).HasRule(field)
 }
 
 func hasStatusName(p *pact.Pact) bool {
@@ -52,29 +53,21 @@ func hasStatusName(p *pact.Pact) bool {
 
 // addStatusName adds the rule that sends the system's own status and resolution, such as "Done (Won't Do)", if p has
 // the field for them.
-func (d *Source) addStatusName(b *scaffold.Binding, p *pact.Pact) error {
-	e := templateEditor{binding: b}
-	local := e.local("status")
-	if f, _ := p.Field(model.StatusName); !hasStatusName(p) || !f.MayWrite(d.Site) || local == "" || e.has("write_only") {
-		return nil
+func (d *Source) addStatusName(out *Draft, p *pact.Pact) {
+	rules := out.rules[0] // tickets have one record type
+	local := rules.Local("status")
+	if f, _ := p.Field(model.StatusName); !hasStatusName(p) || !f.MayWrite(d.Site) || local == "" || rules.Has("write_only") {
+		return
 	}
 	status, _ := d.subject.Schema.Field(local)
-	locals, read := yamlfile.FormatText(local), labelExpression("value", status.ValueLabels)
-	if resolution, ok := d.resolutionField(); ok {
-		locals += ", " + yamlfile.FormatText(resolution.Name)
+	locals, read := []string{local}, labelExpression("value", status.ValueLabels)
+	if resolution, ok := d.subject.Schema.Field(builtin.StockTicketRules(d.Spec, d.Env.Options).Local("resolution")); ok {
+		locals = append(locals, resolution.Name)
 		read = fmt.Sprintf(`%[1]s + (%[2]s in ["", %[1]s] ? "" : " (" + %[2]s + ")")`,
 			labelExpression(local, status.ValueLabels), labelExpression(resolution.Name, resolution.ValueLabels))
 	}
-	e.setRule(model.StatusName, "\nfields: ["+locals+"]\ndirection: send\nread: '"+strings.ReplaceAll(read, "'", "''")+"'")
-	e.remove("tests")
-	return e.err
-}
-
-// resolutionField returns the field that the connector's ready binding has for a resolution.
-func (d *Source) resolutionField() (connectors.FieldSchema, bool) {
-	ready := templateEditor{binding: &scaffold.Binding{Text: []byte(builtin.StockTicketRules(d.Spec, d.Env.Options))}}
-	local := ready.local("resolution")
-	return d.subject.Schema.Field(local)
+	out.addRule(rules, model.StatusName, yamlfile.Block{{Key: "fields", Value: locals}, {Key: "direction", Value: "send"}, {Key: "read", Value: read}})
+	rules.RemoveTests()
 }
 
 // labelExpression returns the CEL expression for the text that users see for a member of it, which may hold a code.

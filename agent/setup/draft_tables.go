@@ -343,7 +343,7 @@ func (d *Source) variantTable(p *pact.Pact) (string, error) {
 	if builtin.Identify(p) != builtin.Order {
 		return "", nil
 	}
-	neighbors, err := d.Neighbors(p.Name)
+	neighbors, err := d.readNeighbors(p.Name)
 	if err != nil {
 		return "", err
 	}
@@ -410,6 +410,10 @@ func (d *Source) bindTables(ctx context.Context, out *Draft, subject *scaffold.S
 	if err != nil {
 		return err
 	}
+	unbound, err := unboundTypes(d, p, choices)
+	if err != nil {
+		return err
+	}
 	for i, place := range places {
 		reportStep(ctx, "matching table %d of %d in %s", i+1, len(places), d.Name)
 		s := *subject
@@ -417,7 +421,7 @@ func (d *Source) bindTables(ctx context.Context, out *Draft, subject *scaffold.S
 		if len(places) > 1 || d.opts.Record == "" && d.opts.System == "" {
 			s.Name = builtin.SystemName(s.Name, place.View)
 		}
-		b, err := d.bindTable(ctx, &s, place, choices[place.View.Record].Scope)
+		b, err := d.bindTable(ctx, &s, place, choices[place.View.Record].Scope, unbound)
 		if err != nil {
 			return err
 		}
@@ -434,8 +438,26 @@ func (d *Source) bindTables(ctx context.Context, out *Draft, subject *scaffold.S
 	return d.listUnshared(ctx, out, p)
 }
 
-// bindTable completes s for an existing table, and generates its binding. given is the scope that was chosen, or nil.
-func (d *Source) bindTable(ctx context.Context, s *scaffold.System, place *tables.Place, given map[string]string) (scaffold.Binding, error) {
+// unboundTypes returns the record types of a built-in pact for which the user has listed no table, and which have no binding yet.
+func unboundTypes(d *Source, p *pact.Pact, choices map[crdt.Type]tables.Choice) (unbound []crdt.Type, _ error) {
+	if builtin.Identify(p) == "" || d.opts.Record != "" {
+		return nil, nil
+	}
+	neighbors, err := d.readNeighbors(p.Name)
+	for _, t := range p.RecordTypes() {
+		_, isChosen := choices[t.Name]
+		if !isChosen && !slices.ContainsFunc(neighbors.Bindings, func(h *binding.Header) bool {
+			return h.Connection() == d.Name && h.Pact() == p.Name && h.RecordIn(p) == t.Name
+		}) {
+			unbound = append(unbound, t.Name)
+		}
+	}
+	return unbound, err
+}
+
+// bindTable completes s for an existing table, and generates its binding. given is the scope that was chosen, or nil. An optional
+// reference to one of the unbound record types is left out.
+func (d *Source) bindTable(ctx context.Context, s *scaffold.System, place *tables.Place, given map[string]string, unbound []crdt.Type) (scaffold.Binding, error) {
 	s.Scope = d.bindingScope(place, given)
 	layout, capabilities, err := d.describe(ctx, s.Scope)
 	if err != nil {
@@ -449,6 +471,11 @@ func (d *Source) bindTable(ctx context.Context, s *scaffold.System, place *table
 	}
 	s.SharesNumber = tables.IsCopy(place.View) && len(place.View.Key) == 0
 	s.Schema, s.Capabilities, s.Known = layout.Schema(), capabilities, knownColumns(place, layout, d.role())
+	for _, f := range place.View.Fields {
+		if !f.Required && slices.Contains(unbound, f.To) {
+			s.Known[f.Name] = ""
+		}
+	}
 	isCopy := place.View.PrimaryKey || len(d.database.listed) == 0 || d.opts.CRM != "" || d.opts.WithFile
 	if d.opts.CRM != "" && !place.SendsOnly() {
 		s.RestoresEdits, s.RestoresDeletes = true, !d.opts.SendDeletes

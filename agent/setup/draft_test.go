@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,6 +50,21 @@ func generateFrom(t *testing.T, d simkit.Definition, opts setup.DraftOptions) se
 // tryGenerate is like generateFrom, but returns the error of Generate. opts.Runtime.Specs may replace connectors.
 func tryGenerate(t *testing.T, d simkit.Definition, opts setup.DraftOptions) (setup.Draft, error) {
 	t.Helper()
+	specs, err := all.Specs()
+	must(t, err)
+	maps.Copy(specs, opts.Runtime.Specs)
+	opts.AgentFile, opts.Runtime, opts.Part.Connection = simulatedAgent(t, d), config.Runtime{Specs: specs}, "main"
+	source, err := setup.OpenSource(t.Context(), opts)
+	must(t, err)
+	defer source.Close()
+	_, p, err := builtin.PactWith(builtin.Ticket, setup.ExtrasFor(builtin.Ticket, &adminv1.SetupSide{Template: opts.Template}), "support", "acme", "globex")
+	must(t, err)
+	return source.Generate(t.Context(), p, nil)
+}
+
+// simulatedAgent starts a simulator, and returns the file of an agent whose connection main leads to it.
+func simulatedAgent(t *testing.T, d simkit.Definition) string {
+	t.Helper()
 	sim := simkit.New(d, simkit.Config{Quota: -1})
 	t.Cleanup(sim.Close)
 	server := httptest.NewServer(sim)
@@ -60,6 +76,10 @@ func tryGenerate(t *testing.T, d simkit.Definition, opts setup.DraftOptions) (se
 	if d.SyncAuth.ClientID != "" {
 		auth["client_id"], auth["token_url"] = d.SyncAuth.ClientID, server.URL+d.SyncAuth.OAuth.TokenURL
 	}
+	options := maps.Clone(d.Options) // the others only shorten waits
+	maps.DeleteFunc(options, func(key, _ string) bool {
+		return !slices.Contains([]string{"api_version", "deployment", "portal", "secret_host"}, key)
+	})
 	file := filepath.Join(dir, "agent.yaml")
 	must(t, os.WriteFile(filepath.Join(dir, "secret"), []byte(d.SyncAuth.Secret.Reveal()), 0o600))
 	must(t, os.WriteFile(file, fmt.Appendf(nil, `apiVersion: entente/v1
@@ -67,18 +87,9 @@ kind: Agent
 metadata: {site: acme, name: main}
 dir: store
 connections:
-  main: {connector: %s, url: %q, rate: 1000, auth: %s}
-`, d.Connector, server.URL, yamlfile.FormatMapping(auth)), 0o600))
-	specs, err := all.Specs()
-	must(t, err)
-	maps.Copy(specs, opts.Runtime.Specs)
-	opts.AgentFile, opts.Runtime, opts.Part.Connection = file, config.Runtime{Specs: specs}, "main"
-	source, err := setup.OpenSource(t.Context(), opts)
-	must(t, err)
-	defer source.Close()
-	_, p, err := builtin.PactWith(builtin.Ticket, setup.ExtrasFor(builtin.Ticket, &adminv1.SetupSide{Template: opts.Template}), "support", "acme", "globex")
-	must(t, err)
-	return source.Generate(t.Context(), p, nil)
+  main: {connector: %s, url: %q, rate: 100000, auth: %s, options: %s}
+`, d.Connector, server.URL, yamlfile.FormatMapping(auth), yamlfile.FormatMapping(options)), 0o600))
+	return file
 }
 
 func TestTicketBindingNeedsNoEdit(t *testing.T) {
@@ -100,7 +111,7 @@ func TestTicketBindingNeedsNoEdit(t *testing.T) {
 			system: azuredevopssim.Services(), name: azuredevopssim.ScrumProject,
 			lines: []string{"open: [New, Approved, To Do]", "in_progress: [Committed, Open, In Progress]", "done: [Done, Closed, Removed]"},
 		},
-		{system: hubspotsim.Definition(), name: "76001", lines: []string{`scope: {pipeline: "76001"}`, `done: "76003"  # Settled`}},
+		{system: hubspotsim.Definition(), name: "76001", lines: []string{`scope: {pipeline: "76001"}`, `done: "76003" # Settled`}},
 		{system: salesforcesim.Definition(), lines: []string{"in_progress: [Working, Escalated, On Hold]"}},
 		{system: servicenowsim.Definition(), name: "problem", lines: []string{`open: "101"`, `done: ["106", "107"]`, "direction: send", "on_change:"}},
 		{system: servicenowsim.Definition(), name: "sc_req_item", lines: []string{`in_progress: ["2", "-5"]`, `done: ["3", "4", "7"]`}},

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 func isChat(spec connectors.Spec) bool { return spec.Group == connectors.GroupChats }
@@ -61,27 +62,20 @@ func addLinkField(c *proposal) {
 	}
 }
 
-// addLinkRule adds the rule for linkField to each binding in b, if the pact has that field.
-func (d *Source) addLinkRule(b *scaffold.Binding, p *pact.Pact) error {
+// addLinkRule adds the rule for linkField to each binding of out, if the pact has that field.
+func addLinkRule(d *Source, out *Draft, p *pact.Pact) {
 	if _, ok := p.Field(linkField); !ok {
-		return nil
+		return
 	}
-	e := templateEditor{binding: b}
-	e.editEach(func(one *templateEditor) bool {
-		rule := "{field: $url, direction: send}"
-		switch h, _ := binding.LoadHeader("", one.binding.Text, binding.Sources{}); {
+	for _, rules := range out.rules {
+		switch h, _ := binding.LoadHeader("", rules.Bytes(), binding.Sources{}); {
 		case h != nil && h.KeyOnly():
-			return true
-		case d.Spec.WriteOnly && one.local("url") != "": // the records have a field of that name
-			rule = "link"
+		case d.Spec.WriteOnly && rules.Local("url") != "": // the records have a field of that name
+			out.addRule(rules, linkField, "link")
 		case d.Spec.WriteOnly:
-			rule = "url"
+			out.addRule(rules, linkField, "url")
+		default:
+			out.addRule(rules, linkField, yamlfile.Line{{Key: "field", Value: "$url"}, {Key: "direction", Value: "send"}})
 		}
-		one.setRule(linkField, rule)
-		return true
-	})
-	for i, m := range b.Matches {
-		b.Matches[i].Certain = m.Certain || strings.HasSuffix(string(m.Field), linkField)
 	}
-	return e.err
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/binding/ruletree"
+	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -276,6 +278,9 @@ func (c *proposal) checkDrafts(context.Context) error {
 		if err != nil {
 			return err
 		}
+		if err := c.listRemovedColumns(d); err != nil {
+			return err
+		}
 		if err := file.SetSource(d.Source); err != nil {
 			return err
 		}
@@ -283,6 +288,24 @@ func (c *proposal) checkDrafts(context.Context) error {
 		c.resp.Bindings = append(c.resp.Bindings, &adminv1.Proposal_Text{Name: system, Before: d.first.Source, After: d.Source})
 	}
 	return nil
+}
+
+// listRemovedColumns lists the columns whose rules the edits have removed as left out on purpose. They would otherwise be reported as a
+// change of the table.
+func (c *proposal) listRemovedColumns(d *draft) error {
+	before, beforeErr := ruletree.Parse([]byte(d.first.Source))
+	after, err := ruletree.Parse([]byte(d.Source))
+	if err != nil || beforeErr != nil || c.terms.ViewFor(d.header.RecordIn(c.terms)).Table == nil || !isDatabase(c.specOf(c.files, d.header)) {
+		return nil //nolint:nilerr // the draft has the findings
+	}
+	doc := splitDocuments(d.header.File(), []byte(d.Source))[0]
+	for _, rule := range before.Node("fields").Entries() {
+		if column := before.Local(rule.Key); column != "" && !after.HasRule(rule.Key) && doc.header != nil {
+			doc.list(tables.UnsharedColumns, column)
+		}
+	}
+	d.Source = doc.text
+	return doc.err
 }
 
 // checkFields fails if the fields of the system are unknown, without which an edit would guess.

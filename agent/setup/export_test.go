@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -27,7 +28,7 @@ func TestImportGivesTheExportersRightsToTheNewSite(t *testing.T) {
 		title, _ := p.Field("title")
 		title.Conflict, p.Merges = pact.Prefer(preferred), p.Members
 		c := importing(&adminv1.SyncExport{Site: "test", Pact: string(pactfile.Format(p))})
-		c.importTerms("live")
+		importer{c}.importTerms("live")
 		return c
 	}
 	terms := importWith("test").terms
@@ -44,10 +45,10 @@ func TestRenamedFieldsCannotMakeAnImportNameAFile(t *testing.T) {
 		t.Fatal(findings)
 	}
 	c := importing(&adminv1.SyncExport{Sides: []*adminv1.SyncExport_Side{{Labels: map[string]string{"key1": "People"}}}})
-	c.req.Sides = []*adminv1.SetupSide{{}}
+	c.req.Sides, c.terms = []*adminv1.SetupSide{{}}, &pact.Pact{Name: "ops", Record: "ticket"}
 	c.sides = []*side{{file: &generated{schema: connectors.Schema{Fields: []connectors.FieldSchema{{Name: "people", Label: "People"}}}}}}
-	if got, err := c.importBinding(0, h, h); err == nil || !strings.Contains(err.Error(), "must be inline") {
-		t.Errorf("got %v and\n%s", err, got)
+	if got, err := (importer{c}).importBinding(0, h, h, must(ruletree.Parse([]byte(text)))); err == nil || !strings.Contains(err.Error(), "must be inline") {
+		t.Errorf("got %v and\n%s", err, got.Bytes())
 	}
 }
 

@@ -128,16 +128,19 @@ func (d *Source) newDocument(ctx context.Context, place *tables.Place, sibling *
 	base, _, _ := strings.Cut(sibling.System(), "-"+string(sibling.Pact()))
 	s.Name, s.Role, s.SendsOnly = builtin.SystemName(base, place.View), place.Site, place.SendsOnly()
 	var err error
-	if out.Binding, err = single.bindTable(ctx, &s, place, nil); err != nil {
+	if out.Binding, err = single.bindTable(ctx, &s, place, nil, nil); err != nil {
 		return nil, err
 	}
 	if len(out.Findings) > 0 {
 		return nil, optionErrorf("", "table %s in %s does not fit: %s", place.Table.Name, d.Name, describeFinding(out.Findings[0]))
 	}
+	if err := out.parse(); err != nil {
+		return nil, err
+	}
 	if err := single.applyTemplate(&out, place.View.Whole()); err != nil {
 		return nil, err
 	}
-	return splitDocuments(sibling.File(), out.Text)[0], nil
+	return splitDocuments(sibling.File(), out.rules.Bytes())[0], nil
 }
 
 // maxUnsharedTables is the most tables that a first binding lists by name.

@@ -23,8 +23,10 @@ const draftSuffix = ".draft"
 
 // bindInvitation adds the side of SyncChange.invitation. It keeps the system's default name, under which a site that joins again has its links.
 func (c *proposal) bindInvitation(ctx context.Context) error {
-	g, err := generate(ctx, c.sides[0].opts, c.terms, c.req.Invitation)
+	g, err := c.generateForInvitation(ctx)
 	switch {
+	case len(c.resp.Problems) > 0:
+		return nil
 	case err != nil:
 		if missing, _, ok := strings.Cut(err.Error(), setupAdvice); ok {
 			return adminrpc.Invalidf("%s, and --from creates none; leave it out, and afterward run entente config prepare and entente config init. "+
@@ -34,7 +36,7 @@ func (c *proposal) bindInvitation(ctx context.Context) error {
 		return nil
 	case g.Duplicate != "":
 		return adminrpc.Invalidf("%s already syncs the same records with pact %s; %s", g.Duplicate, c.terms.Name, config.DuplicateAdvice)
-	case g.isTaken(c.files.Bindings):
+	case c.isTaken(g, c.files.Bindings):
 		return adminrpc.Invalidf("%s or its system exists; leave out --from to keep it, remove its ended sync with entente sync remove, or name a further system with --system", g.File)
 	}
 	if err := c.list(g); err != nil {
@@ -45,13 +47,33 @@ func (c *proposal) bindInvitation(ctx context.Context) error {
 	}
 	if g.needsEdit() { // the agent would use it at once
 		c.resp.Summary = "\nnothing syncs until you have corrected the draft and renamed it to " + filepath.Base(g.File)
-		if g.File += draftSuffix; g.isTaken(nil) {
+		if g.File += draftSuffix; c.isTaken(g, nil) {
 			return adminrpc.Invalidf("%s exists; correct and rename it, and leave out --from", g.File)
 		}
 	}
 	c.texts[g.File], c.resp.Summary = g.Text, g.Summary()+c.resp.Summary
 	c.resp.Sends, c.resp.Notes, c.resp.Warnings = g.sends, g.Notes, g.Warnings
 	return nil
+}
+
+// generateForInvitation returns the file of the only side, with the exported rules if there are any.
+func (c *proposal) generateForInvitation(ctx context.Context) (*generated, error) {
+	source, err := OpenSource(ctx, c.sides[0].opts)
+	if err != nil {
+		return nil, err
+	}
+	defer source.Close()
+	g, err := generate(ctx, source, c.terms, c.req.Invitation.Agents)
+	if err != nil {
+		return nil, err
+	}
+	c.sides[0].file = g
+	if err := (importer{c}).importRules(ctx); err != nil {
+		return nil, err
+	}
+	g.print()
+	g.Notes = append(g.Notes, c.resp.Notes...)
+	return g, g.describeEffects(ctx, source, c.terms)
 }
 
 // describeEffects sets g.sends, and notes the side effects of the file, such as the e-mail that the first load may cause.

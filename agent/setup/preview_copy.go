@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/run/spec"
@@ -123,9 +124,13 @@ func (p *copyPreview) findExamples(ctx context.Context) (selected []example, err
 			sample = larger
 		}
 		b := s.fitted
+		foreign, err := p.findForeign(ctx, s, sample.Records)
+		if err != nil {
+			return nil, err
+		}
 		for _, rec := range sample.Records {
 			switch matches, _ := b.InScope(b.WithNumberAndURL(&rec).Fields); { // a condition that fails selects nothing
-			case rec.Restricted:
+			case rec.Restricted, foreign[rec.Key]:
 			case matches && !b.Manual():
 				selected = append(selected, example{s, rec.Key})
 			default:
@@ -140,6 +145,19 @@ func (p *copyPreview) findExamples(ctx context.Context) (selected []example, err
 		selected[0], selected[i] = selected[i], selected[0]
 	}
 	return selected, nil
+}
+
+// findForeign returns the keys of the records that sync with another partner, if this sync has a partner too. They would not be sent.
+func (p *copyPreview) findForeign(ctx context.Context, s *sampledSystem, records []connectors.Record) (map[connectors.Key]bool, error) {
+	withinCompany := p.files.Owners.WithinCompany(p.files.Bindings, knownPacts(p.proposal))
+	others := lists.Filter(p.files.Bindings, func(h *binding.Header) bool {
+		n := binding.Neighbor{Header: h, Partners: binding.CountPartners(withinCompany, h.Pact(), s.Pact()), ToOtherOwner: true}
+		return config.SharesRecords(p.specOf(s.Binding), &s.Header, h) && n.Partners == 2 && !n.PassesTo(&s.Header)
+	})
+	if len(others) == 0 {
+		return nil, nil
+	}
+	return p.config.FindLinked(ctx, systemsOf(others), lists.Map(records, func(r connectors.Record) connectors.Key { return r.Key }))
 }
 
 // hasComments reports whether an example has comments. It is false if they cannot be read.
@@ -209,7 +227,7 @@ func (p *copyPreview) share(ctx context.Context, e example) error {
 // canSave reports whether Apply would accept edits. It runs the same steps, on copies of the drafts.
 func (p *copyPreview) canSave(ctx context.Context, edits *adminv1.SyncChange) bool {
 	c := p.newProposal(p.files, edits)
-	c.agreement, c.terms, c.isPreview = p.agreement, p.terms, true
+	c.agreement, c.terms, c.isDraft, c.isPreview = p.agreement, p.terms, p.isDraft, true
 	for system, d := range p.drafts {
 		c.drafts[system] = new(*d)
 	}

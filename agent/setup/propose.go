@@ -33,7 +33,8 @@ import (
 // that Apply runs database statements. A step that finds a problem adds it to resp, and no later step runs.
 type proposal struct {
 	*Service
-	req               *adminv1.SyncChange
+	// req is the request, which the steps complete. choices is the request as it has arrived.
+	req, choices      *adminv1.SyncChange
 	resp              *adminv1.Proposal
 	applying, isSaved bool
 	hasMemo           bool // the steps have a sqlkit.WithMemo, and no statement has run since
@@ -47,6 +48,10 @@ type proposal struct {
 	terms     *pact.Pact            // after the change
 	// version is terms as a proposal, or nil if the pact is new or stays as it is. It replaces extended, if that is set.
 	version, extended *adminv1.PactVersion
+
+	// setup is nil unless systems of the pact wait for their start. replaced is that of SyncChange.replaces, or nil.
+	setup, replaced *unfinished
+	isDraft         bool // no hub knows the terms; see SyncChange.draft
 
 	sides    []*side
 	removed  []*binding.Header
@@ -106,6 +111,8 @@ func (s *Service) Apply(ctx context.Context, req *adminv1.ApplyRequest) (*adminv
 	save := c.save
 	if c.req.Remove == adminv1.SyncChange_REMOVE_SYNC {
 		save = c.end
+	} else if isAnswer(c.req) {
+		save = setupStore{c}.storeAnswer
 	}
 	err = c.run(ctx, append(c.steps(), save))
 	if c.isSaved {
@@ -119,7 +126,7 @@ func (s *Service) Apply(ctx context.Context, req *adminv1.ApplyRequest) (*adminv
 
 func (s *Service) newProposal(files *config.AgentFiles, req *adminv1.SyncChange) *proposal {
 	c := &proposal{
-		Service: s, req: proto.CloneOf(req), resp: &adminv1.Proposal{}, files: files,
+		Service: s, req: proto.CloneOf(req), choices: proto.CloneOf(req), resp: &adminv1.Proposal{}, files: files,
 		drafts: map[string]*draft{}, texts: map[string][]byte{}, stored: map[string][]byte{},
 	}
 	for _, h := range files.Bindings {
@@ -134,17 +141,26 @@ func isRemoval(req *adminv1.SyncChange) bool {
 	return req.Remove != adminv1.SyncChange_REMOVE_UNSPECIFIED
 }
 
+// isAnswer reports whether a request only stores SyncChange.existing_answer.
+func isAnswer(req *adminv1.SyncChange) bool {
+	return req.ExistingAnswer != "" && proto.Equal(req, &adminv1.SyncChange{Pact: req.Pact, ExistingAnswer: req.ExistingAnswer})
+}
+
 func (c *proposal) steps() []step {
 	switch {
 	case isRemoval(c.req):
 		return []step{c.remove, c.loadFiles}
 	case c.req.Invitation != nil:
-		return []step{c.open, c.readSides, c.bindInvitation, c.loadFiles}
+		return []step{c.open, importer{c}.readExport, c.readSides, c.bindInvitation, c.loadFiles}
 	case len(c.req.Sides) > 0:
 		return []step{
-			c.open, c.readExport, c.readSides, c.chooseTerms, c.prepareDatabases,
-			c.generateFiles, c.pairEqualNames, c.importRules, c.installFiles, c.loadFiles,
+			c.open, setupStore{c}.openReplaced, importer{c}.readExport, c.readSides, c.chooseTerms, c.prepareDatabases,
+			c.generateFiles, c.pairEqualNames, importer{c}.importRules, setupStore{c}.beginSetup, editKeeper{c}.keepEdits, c.installFiles, c.loadFiles,
 		}
+	case c.req.Register && c.req.ExistingAnswer != "":
+		return []step{c.open, setupStore{c}.storeAnswer}
+	case c.req.Register, isAnswer(c.req):
+		return []step{c.open}
 	case c.req.Start != nil:
 		return []step{c.open, c.start, c.loadFiles}
 	}
@@ -184,6 +200,7 @@ func (c *proposal) open(ctx context.Context) (err error) {
 		}
 		return nil
 	case req.Pact == "" && adds:
+		c.isDraft = req.Draft
 		return nil
 	case req.Pact == "":
 		return notFoundf("the change names neither a sync nor one of its systems")
@@ -202,7 +219,13 @@ func (c *proposal) open(ctx context.Context) (err error) {
 	if req.Revision != "" && req.Revision != c.resp.Revision {
 		return bindingfile.ErrStale()
 	}
-	return nil
+	if err := (setupStore{c}).openUnfinished(); err != nil {
+		return err
+	}
+	if c.isDraft = resp.Pact.State == adminv1.PactState_PACT_STATE_DRAFT; c.isDraft && c.setup == nil {
+		c.setup, err = setupStore{c}.readUnfinished(c.terms.Name) // the user has removed await_start, or the bindings
+	}
+	return err
 }
 
 // text returns the content of a file with the changes so far.
@@ -268,6 +291,14 @@ func (c *proposal) setTerms(ctx context.Context, next *pact.Pact, changes ...str
 	if err := c.agreement.CheckChangeable(); err != nil {
 		return err
 	}
+	if c.isDraft {
+		first := *next
+		first.Version, c.resp.Changes = 1, append(c.resp.Changes, changes...)
+		if err := first.Validate(); err != nil {
+			return adminrpc.Invalidf("%v", err)
+		}
+		return c.useVersion(&adminv1.PactVersion{Number: 1, Document: first.Encode()})
+	}
 	resp, err := c.config.Pacts.ProposePact(ctx, &adminv1.ProposePactRequest{Document: next.Encode(), DryRun: true}) // it completes the document
 	if err != nil {
 		return err
@@ -296,7 +327,7 @@ func (c *proposal) loadFiles(context.Context) error {
 		if err != nil {
 			return invalidFiles(err)
 		}
-		if name := strings.TrimPrefix(path, c.path("")+string(filepath.Separator)); !bytes.Equal(old, c.texts[path]) {
+		if name := c.relative(path); !bytes.Equal(old, c.texts[path]) {
 			c.change.Files = append(c.change.Files, bindingfile.Replacement{Path: name, Old: old, New: c.texts[path]})
 			c.resp.Files = append(c.resp.Files, &adminv1.Proposal_Text{Name: name, Before: string(yamlfile.UTF8(old)), After: string(c.texts[path])})
 		}
@@ -314,19 +345,34 @@ func (c *proposal) loadFiles(context.Context) error {
 // save commits the change, and signs its version of the pact.
 func (c *proposal) save(ctx context.Context) error {
 	c.change.Terms, c.change.Reason, c.change.Plan = c.version.GetDocument(), c.reason(), c.req.Confirmed
-	if c.agreement == nil && !isRemoval(c.req) && c.req.Invitation == nil {
+	switch {
+	case setupStore{c}.staysDraft():
+		c.change.Terms = nil
+	case c.isNew():
 		c.change.Terms = c.terms.Encode()
+	}
+	if err := (setupStore{c}).addSetupFiles(); err != nil {
+		return err
 	}
 	if c.change.Terms == nil && len(c.change.Files)+len(c.resp.Bindings) == 0 {
 		return nil
 	}
 	err := c.commit(ctx, &c.change, func() error { return c.sign(context.WithoutCancel(ctx)) })
+	if c.isDraft {
+		c.LoadDrafts(c.files.Dir)
+		c.resp.PactActive = !setupStore{c}.staysDraft()
+	}
 	if adminrpc.CodeOf(err) == "pact.name_taken" {
 		c.rejectf(0, "name", "the hub already has a sync named %s; choose another name", c.terms.Name)
 		return nil
 	}
 	c.isSaved = err == nil || adminrpc.CodeOf(err) == admin.CodeConfigRejected
 	return err
+}
+
+// isNew reports whether the change has terms that no hub knows yet.
+func (c *proposal) isNew() bool {
+	return c.isDraft || c.agreement == nil && !isRemoval(c.req) && c.req.Invitation == nil
 }
 
 func (c *proposal) reason() string {
@@ -339,7 +385,7 @@ func (c *proposal) reason() string {
 func (c *proposal) sign(ctx context.Context) error {
 	pacts := c.config.Pacts
 	switch {
-	case c.agreement == nil:
+	case c.isNew():
 		_, err := pacts.CreatePact(ctx, &adminv1.CreatePactRequest{Document: c.change.Terms})
 		return err
 	case c.req.Accept != "":
@@ -368,6 +414,8 @@ func (c *proposal) audit(ctx context.Context) {
 		action = "setup created"
 	case c.req.Start != nil:
 		action, details = "setup started", append(details, "existing records", c.req.Start.Existing)
+	case c.req.Register:
+		action = "setup registered"
 	case len(c.resp.WaitingFor) > 0:
 		action = "sync change proposed"
 	case c.req.Confirmed != "":

@@ -39,6 +39,13 @@ func (c *proposal) remove(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	resp, _ := c.config.Pacts.GetPact(ctx, &adminv1.GetPactRequest{Pact: c.req.Pact}) // the pact may have ended
+	c.isDraft = resp.GetPact().GetState() == adminv1.PactState_PACT_STATE_DRAFT
+	return c.removeFiles()
+}
+
+// removeFiles removes the files of c.removed, and their systems from the agent's file.
+func (c *proposal) removeFiles() error {
 	paths := filesOf(c.removed)
 	for _, h := range c.files.Bindings {
 		if slices.Contains(c.removed, h) {
@@ -115,6 +122,9 @@ func readRemoval(dir string) (r removal) {
 
 // end is like save for the removal of a whole sync. Writing removalFile commits it, and all later steps can be repeated.
 func (c *proposal) end(ctx context.Context) error {
+	if c.isDraft {
+		return c.save(ctx)
+	}
 	r, path := removal{c.req.Pact, c.req.Reason, readRemoval(c.files.Dir).Connections}, filepath.Join(c.files.Dir, removalFile)
 	for _, h := range c.removed {
 		r.Connections = append(r.Connections, h.Connection())

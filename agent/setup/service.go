@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,6 +49,7 @@ const (
 // Pacts is implemented by pacts.Service.
 type Pacts interface {
 	Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
+	SetDrafts([]*pact.Pact)
 	adminv1.PactServiceHandler
 }
 
@@ -63,6 +65,8 @@ type Config struct {
 	Commit func(ctx context.Context, c *bindingfile.Change, sign func() error) error
 	// FormerPairs is agent.Supervisor.FormerPairs.
 	FormerPairs func(ctx context.Context, system string, keys []connectors.Key) (map[crdt.RecordID]bool, map[connectors.Key]shadow.Former, error)
+	// FindLinked is agent.Supervisor.FindLinked.
+	FindLinked func(ctx context.Context, systems []string, keys []connectors.Key) (map[connectors.Key]bool, error)
 	// CountReceived is agent.Supervisor.CountReceived.
 	CountReceived func(ctx context.Context, name crdt.Pact) (int, error)
 	// WasUsed is agent.Supervisor.WasUsed.
@@ -105,6 +109,11 @@ func (s *Service) runtime() config.Runtime {
 
 // path resolves a path relative to the agent's file.
 func (s *Service) path(name string) string { return filepath.Join(filepath.Dir(s.config.File), name) }
+
+// relative reverses path for a file in the directory of the agent's file.
+func (s *Service) relative(path string) string {
+	return strings.TrimPrefix(path, s.path("")+string(filepath.Separator))
+}
 
 func (s *Service) read() (*config.AgentFiles, error) {
 	files, err := config.ReadAgentFiles(s.config.File)

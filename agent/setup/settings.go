@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/entente-sync/entente/agent/service/editor"
+	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -137,15 +138,15 @@ func (s *Service) checkAddress(address string) string {
 
 // checkFileKind returns the problem of a local address that names a file although the connector needs
 // a directory, or the reverse, or "". The address has passed checkAddress.
-func (s *Service) checkFileKind(connector, address string) string {
+func checkFileKind(s *Service, spec connectors.Spec, address string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "file" {
 		return ""
 	}
 	switch info, err := os.Stat(filepath.Join(s.path(filesDir), strings.TrimPrefix(u.Path, s.filesURLPath()))); {
-	case err == nil && connector == "csv" && !info.IsDir():
+	case err == nil && spec.Setup.Address == connectors.AddressDirectory && !info.IsDir():
 		return "this is a file; enter its directory, " + fileURL(path.Dir(u.Path)) + ", and choose the file in a later step"
-	case err == nil && connector == "sqlite" && info.IsDir():
+	case err == nil && spec.Setup.Address == connectors.AddressDatabaseFile && info.IsDir():
 		return "this is a directory; add the name of the database's file"
 	}
 	return ""

@@ -81,6 +81,7 @@ func newFixture(t *testing.T) *fixture {
 		FormerPairs: func(context.Context, string, []connectors.Key) (map[crdt.RecordID]bool, map[connectors.Key]shadow.Former, error) {
 			return nil, nil, nil
 		},
+		FindLinked:    func(context.Context, []string, []connectors.Key) (map[connectors.Key]bool, error) { return nil, nil },
 		Agent:         &admin.API{AgentServiceClient: idleAgent{}},
 		CountReceived: func(context.Context, crdt.Pact) (int, error) { return 0, nil },
 		WasUsed: func(_ context.Context, system string) (bool, error) {
@@ -118,6 +119,9 @@ func (f *fixture) GetPact(_ context.Context, req *adminv1.GetPactRequest) (*admi
 	}
 	return &adminv1.GetPactResponse{Pact: info, Self: &adminv1.PactAgent{Site: "acme"}}, nil
 }
+
+// SetDrafts ignores the drafts. They need a running agent, and are tested with one.
+func (*fixture) SetDrafts([]*pact.Pact) {}
 
 func (f *fixture) CreatePact(_ context.Context, req *adminv1.CreatePactRequest) (*adminv1.CreatePactResponse, error) {
 	p, err := pact.Decode(req.Document)

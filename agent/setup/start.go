@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
-	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
@@ -151,10 +149,14 @@ func (c *proposal) copyExisting(headers []*binding.Header) error {
 		if err != nil {
 			return invalidFiles(err)
 		}
-		if !bytes.Contains(text, []byte("\non_existing:")) {
-			b := scaffold.Binding{Text: text}
-			setKey(&b, "on_existing", "copy")
-			c.texts[file] = b.Text
+		documents := splitDocuments(file, text) // the user may have edited the file since it was generated
+		for _, doc := range documents {
+			if doc.header != nil && yamlfile.Extract(doc.text, "on_existing") == "" {
+				doc.text, doc.err = yamlfile.SetAfter(doc.text, "system", "copy", "on_existing")
+			}
+		}
+		if c.texts[file], err = joinDocuments(documents); err != nil {
+			return invalidFiles(err)
 		}
 	}
 	return nil

@@ -83,7 +83,7 @@ func (c *proposal) readSides(ctx context.Context) error {
 		if len(rejected) == 0 {
 			_, rejected = readHeader(ctx, one.spec, one.opts, false)
 		}
-		one.opts.Renumber = c.req.Renumber
+		one.opts.Renumber, one.opts.Replaces = c.req.Renumber, crdt.Pact(c.req.Replaces)
 		c.sides = append(c.sides, one)
 		c.reject(i, rejected)
 	}
@@ -124,7 +124,7 @@ func (c *proposal) draftTerms(ctx context.Context) error {
 		return nil
 	}
 	if c.req.Exported != nil {
-		if c.importTerms(name); c.terms != nil || len(c.resp.Problems) > 0 {
+		if (importer{c}).importTerms(name); c.terms != nil || len(c.resp.Problems) > 0 {
 			return nil
 		}
 	}
@@ -162,7 +162,7 @@ func (c *proposal) freeName(ctx context.Context) crdt.Pact {
 		_, err := c.config.Pacts.GetPact(ctx, &adminv1.GetPactRequest{Pact: name})
 		// Bindings can outlive their pact, as after a restore. They would count as the first side of the new one.
 		isBound := lists.ContainsBy(c.files.Bindings, (*binding.Header).Pact, crdt.Pact(name))
-		return err != nil && !isBound && builtin.ValidName(name) == name
+		return (err != nil || name == c.req.Replaces) && !isBound && builtin.ValidName(name) == name
 	}
 	if c.req.Name != "" && isFree(c.req.Name) {
 		return crdt.Pact(c.req.Name)
@@ -270,20 +270,22 @@ func (c *proposal) generateFiles(ctx context.Context) error {
 		if one.file != nil {
 			others = append(others, one.file.headers...)
 			c.note(i, slices.Concat(one.file.Notes, one.file.Warnings)...)
+			checkConsent(c, i)
 		}
 	}
 	if len(c.resp.Problems) > 0 {
 		return nil
 	}
-	if err := chooseFiles(c); err != nil {
-		return err
-	}
-	if len(c.sides) < 2 {
+	if chooseFiles(c); len(c.sides) < 2 {
 		return nil
 	}
 	for _, name := range c.sides[0].otherPacts(c.files, c.terms.Name) {
 		if slices.Contains(c.sides[1].otherPacts(c.files, c.terms.Name), name) {
-			c.rejectf(0, "", "these records already sync in %s, and a second sync would duplicate them; change or remove that one", name)
+			format := "these records already sync in %s, and a second sync would duplicate them; change or remove that one"
+			if waiting, _ := waitingBindings(c.files, string(name)); len(waiting) > 0 {
+				format = "you have begun to set up %s for these records; continue that setup, or discard it"
+			}
+			c.rejectf(0, "", format, name)
 			return nil
 		}
 	}
@@ -311,7 +313,7 @@ func (c *proposal) generateFile(ctx context.Context, side int, others []*binding
 		opts.OtherTypes = lists.Map(c.sides[0].file.headers, func(h *binding.Header) crdt.Type { return h.RecordIn(view) })
 	}
 	for n := 2; n < maxNameAttempts; {
-		out, err := generate(ctx, opts, view, nil)
+		out, err := generateFor(ctx, opts, view)
 		if err != nil {
 			c.rejectDraft(ctx, side, err)
 			return nil
@@ -325,10 +327,10 @@ func (c *proposal) generateFile(ctx context.Context, side int, others []*binding
 		case same != nil:
 			c.rejectf(side, "", "%s has the same records in this sync; choose another project or system", same.System())
 			return nil
-		case (isUsed || out.isTaken(others)) && one.opts.System != "":
+		case (isUsed || c.isTaken(out, others)) && one.opts.System != "":
 			c.rejectf(side, "system", "another system or file has had this name; choose another")
 			return nil
-		case isUsed || out.isTaken(others):
+		case isUsed || c.isTaken(out, others):
 			opts.System = builtin.ValidName(fmt.Sprintf("%s-%d", opts.Part.Connection, n))
 			n++
 		case side > 0 && opts.SyncWith == "" && c.sides[0].file != nil && isPeer(out.headers[0], c.sides[0].file.headers[0]):
@@ -354,6 +356,7 @@ func (c *proposal) installFiles(context.Context) error {
 		if err := c.list(one.file); err != nil {
 			return err
 		}
+		one.file.print()
 		c.texts[one.file.File] = one.file.Text
 	}
 	return nil

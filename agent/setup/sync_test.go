@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/connectors/servicenow"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -70,7 +71,7 @@ func TestAllFilesAreSentUnaskedOnlyFromATrackerToOwnStaff(t *testing.T) {
 		}
 		got := must(f.Propose(t.Context(), &adminv1.ProposeRequest{Change: req})).Proposal
 		sendsAll := slices.ContainsFunc(got.Files, func(file *adminv1.Proposal_Text) bool {
-			return strings.Contains(file.Name, c.first.Connection) && sendsAllFiles(file.After)
+			return strings.Contains(file.Name, c.first.Connection) && sendsAllFiles(must(ruletree.Parse([]byte(file.After))))
 		})
 		offer := got.AllFilesOffers[0]
 		if len(got.Problems) > 0 || sendsAll != c.sendsAll || (offer == "") != (c.offer == "") || !strings.Contains(offer, c.offer) {
@@ -99,11 +100,11 @@ func TestSyncOfTwoProjects(t *testing.T) {
 
 	name := create(other).Pact
 	f.wantInBinding("acme-jira.yaml", `to-dev`, "pact: "+name+"@1")
-	f.wantInBinding("acme-jira-2.yaml", `sync_with: ["jira"]`, "manual: true")
+	f.wantInBinding("acme-jira-2.yaml", `sync_with: [jira]`, "manual: true")
 	if text := string(must(os.ReadFile(f.path("bindings/acme-jira.yaml")))); strings.Contains(text, "on_change") {
 		t.Errorf("the template asks for notes, which this Jira cannot add:\n%s", text)
 	}
-	wantProblem(t, create(other).Problems, "", "already sync in "+name)
+	wantProblem(t, create(other).Problems, "", "you have begun to set up "+name)
 
 	revision := must(f.propose(ctx, &adminv1.SyncChange{Sample: true, Pact: name})).Revision
 	must(f.apply(ctx, &adminv1.SyncChange{Pact: name, Revision: revision, Start: &adminv1.Start{Existing: true, Distinct: true}}))
@@ -111,6 +112,7 @@ func TestSyncOfTwoProjects(t *testing.T) {
 		t.Errorf("did not start %v", got)
 	}
 	f.wantInBinding("acme-jira-2.yaml", "\non_existing: copy\n")
+	wantProblem(t, create(other).Problems, "", "already sync in "+name)
 
 	wantCode(t, adminrpc.CodeInvalid)(f.apply(ctx, &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC, Pact: name, Reason: strings.Repeat("x", 60_000)}))
 	wantCode(t, adminrpc.CodeInvalid)(f.apply(ctx, &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC}))
@@ -134,8 +136,8 @@ func TestSecondEscalationGetsItsOwnLabel(t *testing.T) {
 	f.connect(jirasim.Cloud())
 	f.createNew(&adminv1.SyncChange{Builtin: "ticket", Partner: "globex"}, jiraSide(jirasim.Project, "escalate-from"))
 	resp := f.createNew(&adminv1.SyncChange{Builtin: "ticket", Partner: "initech"}, jiraSide(jirasim.Project, "escalate-from"))
-	f.wantInBinding("acme-jira.yaml", `"\"escalate\" in it.labels"`)
-	f.wantInBinding("acme-jira-2.yaml", `"\"escalate-initech\" in it.labels"`)
+	f.wantInBinding("acme-jira.yaml", `'"escalate" in it.labels'`)
+	f.wantInBinding("acme-jira-2.yaml", `'"escalate-initech" in it.labels'`)
 	if !strings.Contains(resp.String(), "the label escalate-initech") {
 		t.Errorf("the user is not told: %v", resp)
 	}

@@ -19,7 +19,8 @@ func namesOf(connections []string, systems ...string) *Names {
 	infos := lists.Map(connections, func(line string) *adminv1.ConnectionInfo {
 		f := strings.Fields(line)
 		return &adminv1.ConnectionInfo{
-			Name: f[0], Connector: f[1], Title: titles[f[1]], Settings: map[string]string{"url": f[2]}, ScopeTitles: map[string]string{"C0000TICKETS": "#support"},
+			Name: f[0], Connector: f[1], Title: titles[f[1]], Generic: f[1] == "rest",
+			Settings: map[string]string{"url": f[2]}, ScopeTitles: map[string]string{"C0000TICKETS": "#support"},
 		}
 	})
 	var pacts []*adminv1.PactInfo

@@ -13,11 +13,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// Product returns the short name of a connector with a title, such as "MySQL" for "MySQL and MariaDB". If the connector
-// serves any product, the name is made from the ID of the connection.
-func Product(connector, title, connection string) string {
-	switch connector {
-	case "rest", "external", "webhook", "memory", "":
+// Product returns the short name of a connector with a title, which is the part before "and". If the connector serves any
+// product, the name is made from the ID of the connection.
+func Product(isGeneric bool, title, connection string) string {
+	if isGeneric {
 		return wording.Title(connection)
 	}
 	title, _, _ = strings.Cut(title, " and ")
@@ -72,7 +71,7 @@ func newPlaces(connections []*adminv1.ConnectionInfo, mappings []*adminv1.Mappin
 	for id, c := range all.connections {
 		product := c.Title
 		if c.Connector != "" {
-			product = Product(c.Connector, c.Title, id)
+			product = Product(c.Generic, c.Title, id)
 		}
 		all.products[id], byProduct[product] = product, append(byProduct[product], c)
 	}
@@ -115,7 +114,7 @@ func chosenName(c *adminv1.ConnectionInfo) string {
 
 func urlOf(c *adminv1.ConnectionInfo) *url.URL {
 	u, err := url.Parse(c.Settings["url"])
-	if err != nil || c.Connector == "webhook" { // its address may be a secret
+	if err != nil || c.SecretAddress {
 		return &url.URL{}
 	}
 	return u

@@ -2,22 +2,20 @@ package builtin
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/agent/core/wording"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/category"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // This file fits a connector's ready ticket binding to one account. The ready binding assumes the product's defaults, which are
 // called stock here. An account may lack some fields, and has its own statuses and priorities. fitToAccount removes the rules
-// for missing fields, and rebuilds the maps from the categories into which the connector has sorted the account's values. It
-// edits the YAML text, so that the comments stay.
+// for missing fields, and rebuilds the maps from the categories into which the connector has sorted the account's values.
 
 // row is one row of a rule's map. A cell has one value for each local field.
 type row struct {
@@ -47,32 +45,29 @@ var (
 	priorityRows      = []string{"low", "normal", "high", "urgent"}
 )
 
-// mapComment matches an emptied map with the comments that its rows have left behind.
-var mapComment = regexp.MustCompile(`(?m)^(    map: \{\}).*(\n     +#.*)*`)
-
-// fitter changes the body of a ready ticket binding from the product's defaults to one account.
+// fitter changes the body of a ready binding from the product's defaults to one sync and one account.
 type fitter struct {
-	yamlfile.Editor
+	ruletree.Rules
 	account connectors.Schema
 }
 
-// fitToAccount returns body with the account's fields, statuses and priorities.
-func fitToAccount(body string, account connectors.Schema) (string, error) {
-	doc, findings := yamlfile.Parse("", []byte(body))
-	if doc == nil {
-		return "", yamlfile.Err(findings)
-	}
-	f := fitter{Editor: yamlfile.Editor{Text: body}, account: account}
-	rules := doc.Node("/fields")
-	for _, e := range rules.Entries() {
+// dropRule removes a rule with the comment above it.
+func (f fitter) dropRule(name string) {
+	f.SetHeading("", "fields", name)
+	f.RemoveRule(name)
+}
+
+// fitToAccount gives a ticket binding the account's fields, statuses and priorities.
+func (f fitter) fitToAccount() {
+	stock := f.Clone()
+	for _, e := range stock.Node("fields").Entries() {
 		if !slices.Contains([]string{"title", "comments", "attachments"}, e.Key) {
 			f.fitRule(e.Key, e.Value)
 		}
 	}
-	if f.isGoverned(rules.Child("status")) {
+	if f.isGoverned(stock.Rule("status")) {
 		f.sendStatusOnly()
 	}
-	return f.Text, f.Err
 }
 
 // localsOf returns the local fields of a rule.
@@ -86,38 +81,30 @@ func localsOf(rule yamlfile.Node) []string {
 }
 
 // isGoverned reports whether only the system's own process may change the local field of a rule.
-func (f *fitter) isGoverned(rule yamlfile.Node) bool {
+func (f fitter) isGoverned(rule yamlfile.Node) bool {
 	return slices.ContainsFunc(f.account.Fields, func(s connectors.FieldSchema) bool { return s.Governed && slices.Contains(localsOf(rule), s.Name) })
 }
 
 // sendStatusOnly keeps other systems from changing the status and the resolution, and shows their status in a note.
-func (f *fitter) sendStatusOnly() {
+func (f fitter) sendStatusOnly() {
 	for _, name := range []string{"status", "resolution"} {
-		if rulePattern(crdt.Field(name)).MatchString(f.Text) {
-			f.Set("send", "fields", name, "direction")
-			f.Set("", "fields", name, "with")
-		}
+		f.SetInRule(name, "send", "direction")
+		f.RemoveRule(name, "with")
 	}
-	f.Set("", "tests")
-	f.Text += `on_change: [{field: status, note: "` + wording.StatusChanged + `"}]` + "\n"
-}
-
-// replace sets a value under the key `fields`. It also removes the binding's test cases, because they may depend on the old
-// value.
-func (f *fitter) replace(value string, path ...string) {
-	f.Set(value, append([]string{"fields"}, path...)...)
-	f.Set("", "tests")
+	f.RemoveTests()
+	f.SetKey("on_change", []any{yamlfile.Line{{Key: "field", Value: "status"}, {Key: "note", Value: wording.StatusChanged}}})
 }
 
 // fitRule fits the rule of the pact field name to the account. It removes the rule if the account lacks a local field or cannot
 // write it. A status that the system's own process governs keeps its rule.
-func (f *fitter) fitRule(name string, rule yamlfile.Node) {
+func (f fitter) fitRule(name string, rule yamlfile.Node) {
 	locals := localsOf(rule)
 	fields := make([]connectors.FieldSchema, len(locals))
 	for i, local := range locals {
 		var ok bool
 		if fields[i], ok = f.account.Field(local); !ok || fields[i].ReadOnly && !fields[i].Governed {
-			f.Text = replaceRule(f.Text, crdt.Field(name), func(string) string { return "" })
+			f.dropRule(name)
+			f.RemoveTests()
 			return
 		}
 	}
@@ -128,8 +115,8 @@ func (f *fitter) fitRule(name string, rule yamlfile.Node) {
 		case "type", "resolution":
 			f.fitChoices(name, parseRows(table, 1), fields[0])
 		}
-		if len(fields) == 1 && len(fields[0].ValueIDs) > 0 && rulePattern(crdt.Field(name)).MatchString(f.Text) {
-			f.Set(yamlfile.FormatMapping(fields[0].ValueIDs), "fields", name, "ids")
+		if len(fields) == 1 && len(fields[0].ValueIDs) > 0 {
+			f.SetInRule(name, fields[0].ValueIDs, "ids")
 		}
 	}
 	for _, e := range rule.Child("with").Entries() {
@@ -139,7 +126,7 @@ func (f *fitter) fitRule(name string, rule yamlfile.Node) {
 
 // fitTable rebuilds the map of the status or the priority from the account's categories. stock has the rows of the ready
 // binding, which stay if they already fit. fields has the rule's local fields.
-func (f *fitter) fitTable(name string, stock []row, fields []connectors.FieldSchema) {
+func (f fitter) fitTable(name string, stock []row, fields []connectors.FieldSchema) {
 	if slices.ContainsFunc(fields, func(s connectors.FieldSchema) bool { return len(s.Categories) == 0 }) {
 		return
 	}
@@ -163,31 +150,32 @@ func (f *fitter) fitTable(name string, stock []row, fields []connectors.FieldSch
 		rows = matrixRows(&fields[0], &fields[1])
 	}
 	if rows != nil {
-		f.Set("", "tests")
+		f.RemoveTests()
 		f.setRows(name, rows, fields)
 	}
 	if len(fields) == 1 {
-		f.Set("category", "fields", name, "unmapped")
+		f.SetInRule(name, "category", "unmapped")
 	}
 }
 
-// setRows replaces the map of a rule. It also removes the comments on the old rows, which would be wrong for the new rows.
-func (f *fitter) setRows(name string, rows []row, fields []connectors.FieldSchema) {
-	f.Set("{}", "fields", name, "map")
-	f.Text = mapComment.ReplaceAllString(f.Text, "$1")
-	f.Set(formatRows(rows, fields), "fields", name, "map")
+// setRows replaces the map of a rule. Codes get their labels as a comment.
+func (f fitter) setRows(name string, rows []row, fields []connectors.FieldSchema) {
+	table := lists.Map(rows, func(r row) yamlfile.Pair { return r.pair(fields) })
+	f.SetInRule(name, yamlfile.Block(table), "map")
 }
 
 // fitConstants fits the fields that are written together with one value of a rule, such as a resolution.
-func (f *fitter) fitConstants(name string, with yamlfile.Entry) {
+func (f fitter) fitConstants(name string, with yamlfile.Entry) {
 	for _, e := range with.Value.Entries() {
 		field, exists := f.account.Field(e.Key)
 		switch done := field.Categories[connectors.CategoryDone]; {
 		case exists && (len(field.Values) == 0 || slices.Contains(field.Values, e.Value.AsText())):
 		case len(done) > 0:
-			f.replace(yamlfile.FormatText(done[0]), name, "with", with.Key, e.Key)
+			f.SetInRule(name, done[0], "with", with.Key, e.Key)
+			f.RemoveTests()
 		default:
-			f.replace("", name, "with", with.Key, e.Key)
+			f.RemoveRule(name, "with", with.Key, e.Key)
+			f.RemoveTests()
 		}
 	}
 }
@@ -344,33 +332,26 @@ func parseRows(table yamlfile.Node, width int) (rows []row) {
 	return rows
 }
 
-// formatRows returns a block for yamlfile.Set. Codes get their labels as a comment.
-func formatRows(rows []row, fields []connectors.FieldSchema) string {
-	var out strings.Builder
-	for _, r := range rows {
-		var cells, labels []string
-		for _, cell := range r.cells {
-			quoted := lists.Map(cell, yamlfile.FormatText)
-			if len(cell) > 1 {
-				cells = append(cells, "["+strings.Join(quoted, ", ")+"]")
-				continue
-			}
-			cells = append(cells, quoted[0])
-			if label := fields[0].ValueLabels[cell[0]]; label != "" && !strings.EqualFold(label, cell[0]) {
-				labels = append(labels, strings.Join(strings.Fields(label), " "))
-			}
+// pair returns the row as an entry of a map. fields has the rule's local fields.
+func (r row) pair(fields []connectors.FieldSchema) yamlfile.Pair {
+	var cells []any
+	var labels []string
+	for _, cell := range r.cells {
+		if len(cell) > 1 {
+			cells = append(cells, cell)
+			continue
 		}
-		text := strings.Join(cells, ", ")
-		switch {
-		case r.writeOnly:
-			text = "{write: " + text + "}"
-		case len(cells) > 1 || len(fields) > 1:
-			text = "[" + text + "]"
+		cells = append(cells, cell[0])
+		if label := fields[0].ValueLabels[cell[0]]; label != "" && !strings.EqualFold(label, cell[0]) {
+			labels = append(labels, label)
 		}
-		if len(labels) > 0 {
-			text += "  # " + strings.Join(labels, ", ")
-		}
-		out.WriteString("\n" + r.name + ": " + text)
 	}
-	return out.String()
+	out := yamlfile.Pair{Key: r.name, Value: cells, Comment: strings.Join(labels, ", ")}
+	switch {
+	case r.writeOnly:
+		out.Value = yamlfile.Line{{Key: "write", Value: cells[0]}}
+	case len(cells) == 1 && len(fields) == 1:
+		out.Value = cells[0]
+	}
+	return out
 }

@@ -101,7 +101,7 @@ func TestBindingIsGeneratedFromAccount(t *testing.T) {
 			fields: []connectors.FieldSchema{text("subject"), stages},
 			want: map[string]string{
 				"system/scope":      `{pipeline: "70"}`,
-				"fields/status/map": `open: ["71", "72"]  # Received, Waiting on contact; in_progress: {write: "71"}  # Received; done: "73"`,
+				"fields/status/map": `open: ["71", "72"] # Received, Waiting on contact; in_progress: {write: "71"} # Received; done: "73"`,
 				"tests":             "",
 			},
 		},
@@ -130,7 +130,7 @@ func TestBindingIsGeneratedFromAccount(t *testing.T) {
 			checkReadsEveryValue(t, b, target.Schema)
 			for path, want := range c.want {
 				_, got, _ := strings.Cut(yamlfile.Extract(string(source), strings.Split(path, "/")...), ":")
-				lines := slices.DeleteFunc(strings.Split(got, "\n"), func(line string) bool { return line == "" })
+				lines := slices.DeleteFunc(strings.Split(got, "\n"), func(line string) bool { return line == "" || strings.HasPrefix(line, " # ") })
 				for i := range lines {
 					lines[i] = strings.TrimSpace(lines[i])
 				}

@@ -167,7 +167,8 @@ func TestIdentify(t *testing.T) {
 		{"additional field", "fields:\n", "fields:\n  due: {type: date}\n", builtin.Ticket},
 		{"missing field", "  labels: {type: set<text>}\n", "", builtin.Ticket},
 		{"missing required field", "  title: {type: text, required: true}\n", "", ""},
-		{"renamed field", "labels:", "tags:", ""},
+		{"renamed field", "labels:", "tags:", builtin.Ticket},
+		{"additional value", "in_progress", "in_progress, on_hold", builtin.Ticket},
 		{"other values", "in_progress", "started", ""},
 		{"one writer", "set<text>", "set<text>, writer: acme", builtin.Ticket},
 	} {

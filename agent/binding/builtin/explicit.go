@@ -2,7 +2,6 @@ package builtin
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -14,45 +13,27 @@ import (
 // they are taken as intended, and are only completed.
 
 const explicitComment = `# The rules of the profile of %s for the built-in %s pact.
-# In a map, all values of a list are read, and the first is written. Other members never see this file.
-`
+# In a map, all values of a list are read, and the first is written. Other members never see this file.`
 
-// fitExplicit does the work of fitToExtras and fitToAccount for ticket rules that a user has written. It removes the rules for
-// the extras that base lacks, and adds only the statuses and IDs that the user's rules leave open. A rule that does not fit the
-// account stays, so that the checks report it. account may be empty.
-func fitExplicit(body string, base *pact.Pact, account connectors.Schema) (string, error) {
-	f := fitter{Editor: yamlfile.Editor{Text: body}, account: account}
+// fitExplicit is like fitToAccount for ticket rules that a user has written. It adds only the statuses and IDs that those rules leave
+// open. A rule that does not fit the account stays, so that the checks report it. The account may be unknown.
+func (f fitter) fitExplicit(base *pact.Pact) {
+	f.fitToExtras(base)
 	status, _ := base.Field("status")
-	for _, e := range Extras(Ticket) { // unlike fitToExtras, this works with any layout
-		if !slices.ContainsFunc(base.Fields, func(field pact.Field) bool { return string(field.Name) == e.Name }) {
-			f.Set("", "fields", e.Name)
-		}
-	}
-	if !slices.Contains(status.Values, waiting) {
-		f.Set("", "fields", "status", "map", waiting)
-		f.Set("", "fields", "status", "with", waiting)
-	} else if f.Err == nil {
-		f.Update(fitToExtras(f.Text, base))
-	}
-	doc, _ := yamlfile.Parse("", []byte(f.Text))
-	if f.Err != nil || doc == nil {
-		return "", f.Err
-	}
-	for _, e := range doc.Node("/fields").Entries() {
+	for _, e := range f.Clone().Node("fields").Entries() {
 		locals := localsOf(e.Value)
 		if len(locals) != 1 {
 			continue
 		}
-		local, _ := account.Field(locals[0])
+		local, _ := f.account.Field(locals[0])
 		hasMap := e.Value.Child("map").Shape() != yamlfile.Absent
 		if e.Key == "status" && len(local.Categories) > 0 && f.completeStatuses(e.Value, status.Values, &local) {
 			hasMap = true
 		}
 		if _, hasIDs := e.Value.Get("ids"); hasMap && !hasIDs && len(local.ValueIDs) > 0 && slices.Contains(followedByID, e.Key) {
-			f.Set(yamlfile.FormatMapping(local.ValueIDs), "fields", e.Key, "ids")
+			f.SetInRule(e.Key, local.ValueIDs, "ids")
 		}
 	}
-	return f.Text, f.Err
 }
 
 // followedByID are the fields whose maps survive the renaming of a value.
@@ -60,7 +41,7 @@ var followedByID = []string{"status", "priority", "type", "resolution"}
 
 // completeStatuses adds each status that a rule does not name to the row of the status's category. A rule without a map gets a
 // complete map. names lists the statuses of the pact. The result is true if the rule was changed.
-func (f *fitter) completeStatuses(rule yamlfile.Node, names []string, local *connectors.FieldSchema) bool {
+func (f fitter) completeStatuses(rule yamlfile.Node, names []string, local *connectors.FieldSchema) bool {
 	if slices.ContainsFunc(rule.Entries(), func(e yamlfile.Entry) bool { return slices.Contains([]string{"unmapped", "read", "write"}, e.Key) }) {
 		return false // the author has decided about the other statuses
 	}
@@ -71,9 +52,9 @@ func (f *fitter) completeStatuses(rule yamlfile.Node, names []string, local *con
 			return false
 		}
 		if rule.Shape() != yamlfile.Mapping {
-			f.Set("\nfield: "+yamlfile.FormatText(local.Name), "fields", "status")
+			f.SetRule("status", yamlfile.Block{{Key: "field", Value: local.Name}})
 		}
-		f.Set(formatRows(rows, []connectors.FieldSchema{*local}), "fields", "status", "map")
+		f.setRows("status", rows, []connectors.FieldSchema{*local})
 	}
 	var named []string
 	for _, e := range table.Entries() {
@@ -88,10 +69,10 @@ func (f *fitter) completeStatuses(rule yamlfile.Node, names []string, local *con
 		for _, c := range rowCategories[name] {
 			added := lists.Without(local.Categories[c], func(v string) bool { return slices.Contains(named, v) })
 			if cells, named = append(cells, added...), append(named, added...); len(added) > 0 {
-				f.Set("["+strings.Join(lists.Map(cells, yamlfile.FormatText), ", ")+"]", "fields", "status", "map", name)
+				f.SetInRule("status", cells, "map", name)
 			}
 		}
 	}
-	f.Set("category", "fields", "status", "unmapped")
+	f.SetInRule("status", "category", "unmapped")
 	return true
 }

@@ -1,12 +1,13 @@
 package builtin
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -102,27 +103,26 @@ func baseOf(builtinName string, p *pact.Pact) (*pact.Pact, error) {
 		}
 		want, _ := full.Field(field)
 		got, ok := own.Field(field)
-		return !ok || !sameDefinition(got, want)
+		return !ok || !fits(got, want)
 	})
 	_, base, err := PactWith(builtinName, names, p.Name, p.Members...)
 	return base, err
 }
 
-// sameDefinition reports whether got has the same type, target and values as want, a field of a built-in pact.
-func sameDefinition(got, want *pact.Field) bool {
-	return got.Type == want.Type && got.To == want.To && slices.Equal(got.Values, want.Values)
+// fits reports whether got has the type and the target of want, a field of a built-in pact, and all of its values.
+func fits(got, want *pact.Field) bool {
+	return got.Type == want.Type && got.To == want.To && !slices.ContainsFunc(want.Values, func(v string) bool { return !slices.Contains(got.Values, v) })
 }
 
 // WaitingConstants returns the values that a system requires in other local fields when a ticket is put on hold, such as a
 // reason. It returns nil unless status is the local status that the ready binding has for waiting. stock is the result of
 // [StockTicketRules].
-func WaitingConstants(stock string, account connectors.Schema, status string) map[string]string {
-	doc, _ := yamlfile.Parse("", []byte(stock))
-	if doc == nil || !slices.Equal(texts(doc.Node("/fields/status/map/"+waiting)), []string{status}) {
+func WaitingConstants(stock ruletree.Rules, account connectors.Schema, status string) map[string]string {
+	if !slices.Equal(texts(stock.Rule("status", "map", waiting)), []string{status}) {
 		return nil
 	}
 	constants := map[string]string{}
-	for _, e := range doc.Node("/fields/status/with/" + waiting).Entries() {
+	for _, e := range stock.Rule("status", "with", waiting).Entries() {
 		if f, _ := account.Field(e.Key); slices.Contains(f.Values, e.Value.AsText()) {
 			constants[e.Key] = e.Value.AsText()
 		}
@@ -130,31 +130,25 @@ func WaitingConstants(stock string, account connectors.Schema, status string) ma
 	return constants
 }
 
-// waitingRow matches the row of the waiting status under map and under with.
-var waitingRow = regexp.MustCompile(`(?m)^      waiting:.*\n`)
-
-// fitToExtras fits the body of a ready ticket binding, which has rules for all extras, to the extras that the pact base has.
+// fitToExtras fits a ready ticket binding, which has rules for all extras, to the extras that the pact base has.
 //
-// In the body, each status in the row waiting is also listed in another row. If the pact has no waiting status, the row waiting
+// In the binding, each status in the row waiting is also listed in another row. If the pact has no waiting status, the row waiting
 // is removed. Otherwise its statuses are removed from the other rows.
-func fitToExtras(body string, base *pact.Pact) (string, error) {
+func (f fitter) fitToExtras(base *pact.Pact) {
 	for _, e := range Extras(Ticket) {
 		if _, ok := base.Field(crdt.Field(e.Name)); !ok {
-			body = rulePattern(crdt.Field(e.Name)).ReplaceAllString(body, "") // no test case depends on it
+			f.dropRule(e.Name) // no test case depends on it
 		}
 	}
 	if status, _ := base.Field("status"); !slices.Contains(status.Values, waiting) {
-		return waitingRow.ReplaceAllString(body, ""), nil
+		f.RemoveRule("status", "map", waiting)
+		f.RemoveRule("status", "with", waiting)
+		return
 	}
-	doc, findings := yamlfile.Parse("", []byte(body))
-	if doc == nil {
-		return "", yamlfile.Err(findings)
+	if !f.HasRule("status", "map") {
+		return
 	}
-	table, ok := doc.Get("/fields/status/map")
-	if !ok {
-		return body, nil
-	}
-	stock := parseRows(table, 1)
+	stock := parseRows(f.Rule("status", "map"), 1)
 	cellsOf := func(name string) [][]string {
 		return lists.Find(stock, func(r row) bool { return r.name == name && !r.writeOnly }).cells
 	}
@@ -164,15 +158,41 @@ func fitToExtras(body string, base *pact.Pact) (string, error) {
 			return name != waiting && slices.Contains(slices.Concat(cellsOf(waiting)...), cell[0])
 		})})
 	}
-	f := fitter{Editor: yamlfile.Editor{Text: body}}
 	f.setRows("status", fillEmptyRows(rows), make([]connectors.FieldSchema, 1))
-	return f.Text, f.Err
+}
+
+// fitAddedValues fits the map of a field to the values that a sync has added to those of the built-in pact. An added value gets the
+// account's value of the same name, unless another row writes that. Any other added value waits in the inbox for its counterpart.
+func (f fitter) fitAddedValues(name string, values, original []string) {
+	if len(values) == len(original) || !f.HasRule(name, "map") {
+		return
+	}
+	if !f.HasRule(name, "unmapped") {
+		f.SetInRule(name, "hold", "unmapped")
+	}
+	local, isKnown := f.account.Field(f.Local(name))
+	if !isKnown {
+		return
+	}
+	rows := parseRows(f.Rule(name, "map"), 1)
+	for _, added := range lists.Without(values, func(v string) bool { return slices.Contains(original, v) }) {
+		same := lists.Find(local.Values, func(v string) bool { return strings.EqualFold(cmp.Or(local.ValueLabels[v], v), added) })
+		if same == "" || slices.ContainsFunc(rows, func(r row) bool { return len(r.cells) > 0 && r.cells[0][0] == same }) {
+			continue
+		}
+		for i := range rows {
+			rows[i].cells = lists.Without(rows[i].cells, func(cell []string) bool { return cell[0] == same })
+		}
+		rows = append(rows, row{name: added, cells: [][]string{{same}}})
+		f.setRows(name, rows, []connectors.FieldSchema{local})
+		f.RemoveTests()
+	}
 }
 
 // fitChoices fits the map of the type or the resolution to the account. It removes the values that the account lacks. For the
 // type, it also adds the account's other types. A row that has no value left writes the value of the first row that still has a
 // value. If no row has a value, the whole rule is removed.
-func (f *fitter) fitChoices(name string, rows []row, field connectors.FieldSchema) {
+func (f fitter) fitChoices(name string, rows []row, field connectors.FieldSchema) {
 	if len(field.Values) == 0 {
 		return
 	}
@@ -181,11 +201,11 @@ func (f *fitter) fitChoices(name string, rows []row, field connectors.FieldSchem
 	}
 	if name == "type" {
 		addOtherTypes(rows, &field)
-		f.Set("hold", "fields", name, "unmapped") // a type that is added later waits for its counterpart
+		f.SetInRule(name, "hold", "unmapped") // a type that is added later waits for its counterpart
 	}
 	first := slices.IndexFunc(rows, func(r row) bool { return len(r.cells) > 0 && !r.writeOnly })
 	if first < 0 {
-		f.Text = rulePattern(crdt.Field(name)).ReplaceAllString(f.Text, "")
+		f.dropRule(name)
 		return
 	}
 	for i := range rows {

@@ -37,6 +37,11 @@ type Match struct {
 	parts   []Match // the nested rules of items, or of an address in several local fields
 }
 
+// IsUnsureConsent reports whether Local may say who has unsubscribed, but has no active rule.
+func (m *Match) IsUnsureConsent() bool {
+	return m.field != nil && m.field.Type == pact.TypeConsent && m.Local != "" && !m.Certain
+}
+
 // The scores and penalties of a candidate.
 const (
 	scoreSameName    = 100
@@ -163,7 +168,9 @@ func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (can
 	if out.score == 0 {
 		return out, false
 	}
-	if reason := manualRuleReason(f, local, out.table, fits); reason != "" {
+	// A cell with another word waits in the inbox, so nobody is subscribed by a guess.
+	out.isPlain = f.Type == pact.TypeConsent && local.Kind == connectors.FieldText && out.score >= scoreSameLabel
+	if reason := manualRuleReason(f, local, out.table, fits); reason != "" && !out.isPlain {
 		out.needsManualRule, out.Reason = true, out.Reason+", but "+reason
 		out.score -= penaltyManualRule
 	}

@@ -68,10 +68,10 @@ func writeOnlyRule(s *System, f *pact.Field) (keys []string, ok bool) {
 // notForReaders has, by record type, the fields of the built-in pacts that only a system needs.
 var notForReaders = map[crdt.Type][]string{
 	"contact": {"consent"},
-	"product": {"handle", "skus", "images", "kind"},
+	"product": {"skus", "images", "kind"},
 	"variant": {"image", "tracked"},
 	"order":   {"customer", "tax_included"},
-	"event":   {"uid", "time_zones", "exceptions", "other"},
+	"event":   {"time_zones", "exceptions", "other"},
 }
 
 // chatRule adapts the keys of a rule to a message. ok is false if the message leaves f out.
@@ -81,7 +81,8 @@ func chatRule(p *pact.Pact, f *pact.Field, keys []string) (_ []string, ok bool) 
 	// A record from a CRM has its own id and the ids of its lookups, which mean nothing to a reader. A table's column such as
 	// tax_id may be meaningful, so it stays.
 	isOfCRM := slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return isID(f) && len(f.Writers) > 0 })
-	if isID(*f) && isOfCRM || f.Type == pact.TypeRefSet || slices.Contains(notForReaders[p.Record], name) {
+	isUseless := isID(*f) && isOfCRM || f.Type == pact.TypeRefSet || slices.Contains(notForReaders[p.Record], name)
+	if isUseless && !slices.Contains(p.Key, f.Name) { // every binding needs the fields of the key
 		return nil, false
 	}
 	if reference, isName := strings.CutSuffix(name, "_name"); isName && isReference(p, reference) {

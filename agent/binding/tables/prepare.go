@@ -266,6 +266,7 @@ func (p *planner) defineColumns(place *Place) {
 		case t.Column(name) != nil || place.Children[f.Name] != nil:
 		case place.New:
 			t.Columns = append(t.Columns, p.column(place, f))
+		case f.Column == nil && place.SendsOnly(): // nothing would ever fill it
 		case f.Column != nil && place.bound[f.Name] != "":
 			p.notes.Add("it was dropped or renamed, and is not added again", place.Qualify(name))
 		default:

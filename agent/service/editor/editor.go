@@ -118,12 +118,12 @@ func (s *Service) summarize(system System) (*adminv1.Mapping, error) {
 		Scope: h.Scope(), File: h.File(), Stopped: running == nil, ReadOnly: whyReadOnly(h), Template: h.Template(), AwaitStart: system.AwaitStart,
 	}
 	if view := system.view(); view != nil {
-		m.RecordType = string(view.Record)
+		object := append([]string{h.Object()}, system.Connector.Objects...)
+		m.RecordType, m.Noun = string(view.Record), (&service.System{Pact: view, ObjectType: cmp.Or(object...)}).Noun()
 	}
 	if running == nil {
 		return m, nil
 	}
-	m.Noun = running.Noun()
 	return m, s.env.Store.View(func(tx store.Tx) error {
 		state, err := journal.BindingStateOf(tx, m.System)
 		if err != nil {
@@ -317,6 +317,7 @@ func (s *Service) check(d *draft) (*binding.Binding, []binding.Finding) {
 	if part := b.Differs(h, d.system.Pact); part != "" {
 		return nil, []binding.Finding{b.Finding("config.file_only", "/system", "undo that change", fmt.Sprintf("the %s cannot be changed in the editor", part))}
 	}
+	findings = append(findings, b.CheckRoutes(d.system.Connector)...)
 	if _, deferred := d.system.Object.(connectors.Deferred); !deferred {
 		findings = append(findings, b.Checks().CheckWrites(d.system.Capabilities())...)
 	}

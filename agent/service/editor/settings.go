@@ -218,6 +218,6 @@ func (d *draft) describeSettings(resp *adminv1.EditDraftResponse) {
 	}
 	resp.Collections = lists.Strings(lists.SortedKeys(d.system.Object.Capabilities().Collections))
 	resp.Routes, _ = d.routes()
-	resp.RouteKeys = d.system.Header.RouteKeys()
+	resp.RouteKeys = d.system.Header.RouteKeys(d.system.Connector)
 	resp.Notes, resp.TakesNotes, resp.Switches = d.notes(), d.takesNotes(), d.switches()
 }

@@ -4,7 +4,9 @@ package promises
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -23,6 +25,7 @@ func (c chain) play(r *run) {
 		p.developers = r.syncOwn(escalate, p.desk, c.developers)
 	} else {
 		p.developers = r.syncPartner(escalate, p.desk, "hooli", c.developers)
+		p.passToPartner("hooli")
 	}
 	r.play(r.checkSetup)
 	ticket := p.escalateTicket()
@@ -31,6 +34,14 @@ func (c chain) play(r *run) {
 	r.checkGreen()
 	p.offerToOtherCustomer(ticket)
 	r.play(r.remove)
+}
+
+// passToPartner lets the customers' tickets go on to an invited company.
+func (p parties) passToPartner(partner string) {
+	all, err := p.desk.site.api.Pacts(p.Context())
+	rig.Must(p.T, err)
+	i := slices.IndexFunc(all, func(info *adminv1.PactInfo) bool { return strings.HasSuffix(info.Name, "-"+partner) })
+	p.desk.site.entente("sync", "edit", all[i].Name, "--pass-through", "--yes")
 }
 
 func (p parties) link(from, to *system) *link {

@@ -107,7 +107,8 @@ func formatTables() string {
 	for _, p := range promisesOfPair {
 		row(p.change, p.want[:]...)
 	}
-	b.WriteString("\n" + legend + "\nWhen a provider with two customers escalates a ticket of one of them:\n\n")
+	b.WriteString("\n" + legend + "\nWhen a provider with two customers escalates a ticket of one of them " +
+		"to its own developers, or to a partner with `--pass-through`:\n\n")
 	b.WriteString("| Change | To the customer | To the other customer | To the developers |\n|---|---|---|---|\n")
 	for _, p := range promisesOfChain {
 		row(p.change, p.customer, p.otherCustomer, p.developers)

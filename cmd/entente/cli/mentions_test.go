@@ -23,8 +23,12 @@ var (
 	// notCommand matches the words after "entente" in strings that are not commands: magic numbers
 	// of files, labels for hashing, and a few arguments of other programs.
 	notCommand = regexp.MustCompile(`^ (batch|correlations|entry|file|hub state|identity|invitation reply|ledger|natural key|pages|pair|recovery key|seal|set element|sslmode|successor|v|value|webhook relay)$`)
-	// suggestion matches the name in a call of Session.CommandLine.
-	suggestion = regexp.MustCompile(`CommandLine\("([a-z -]+)"`)
+	// commandLine matches the arguments of "entente", up to the end of the clause or of the shell's command.
+	commandLine = regexp.MustCompile(`(?:^|[^\w.-])entente((?: +(?:"[^"\n]*"|'[^'\n]*'|[^\s\\,;|&)` + "`" + `]+))+)`)
+	flagName    = regexp.MustCompile(`^--([a-z][a-z0-9-]*)`)
+	// suggestion matches the name in a call of Session.CommandLine, and the rest of that line.
+	suggestion    = regexp.MustCompile(`CommandLine\("([a-z -]+)"((?:, (?:"[^"]*"|[\w.]+))*)`)
+	suggestedFlag = regexp.MustCompile(`--[a-z-]+`)
 	// containerCommand matches the words with which a container of the Compose file or of a chart starts the program.
 	containerCommand = regexp.MustCompile(`(?:command|args): \[([a-z][a-z, ]*)`)
 	// namespace matches "entente" as the name of a Kubernetes namespace.
@@ -33,7 +37,7 @@ var (
 	codeSpan = regexp.MustCompile("(?s)```.*?```|`[^`]+`")
 )
 
-// Messages and documentation must not suggest a command that was renamed or removed.
+// Messages and documentation must not suggest a command or a flag that was renamed or removed.
 func TestMentionedCommandsExist(t *testing.T) {
 	root, repo := newRoot(Streams{}), os.DirFS("../../..")
 	root.InitDefaultHelpCmd()
@@ -53,6 +57,11 @@ func TestMentionedCommandsExist(t *testing.T) {
 				checked++
 				if !notCommand.MatchString(m[1]) && !namesCommand(root, strings.Fields(m[1])) {
 					t.Errorf("%s: unknown command in %q", name, "entente"+m[1])
+				}
+			}
+			for _, m := range commandLine.FindAllStringSubmatch(text, -1) {
+				if flag := unknownFlag(root, strings.Fields(m[1])); flag != "" {
+					t.Errorf("%s: unknown flag %s in %q", name, flag, "entente"+m[1])
 				}
 			}
 		}
@@ -85,6 +94,37 @@ func TestNamesCommand(t *testing.T) {
 	}
 }
 
+func TestUnknownFlag(t *testing.T) {
+	root := newRoot(Streams{})
+	for line, want := range map[string]string{
+		"sync connect jira --url URL --secret-file=-":      "",
+		"sync connect jira --url URL --token-file FILE":    "--token-file",
+		"status --json or entente verify --repair":         "",
+		"status shows it. Then add --repair to the others": "",
+	} {
+		if got := unknownFlag(root, strings.Fields(line)); got != want {
+			t.Errorf("entente %s: got %q, want %q", line, got, want)
+		}
+	}
+}
+
+// unknownFlag returns the first flag in words that their command lacks, or "". It reads up to the next command or sentence.
+func unknownFlag(root *cobra.Command, words []string) string {
+	c, _, err := root.Find(words)
+	if err != nil || c == root {
+		return ""
+	}
+	for _, word := range words {
+		if m := flagName.FindStringSubmatch(word); m != nil && m[1] != "help" && c.Flag(m[1]) == nil {
+			return m[0]
+		}
+		if word == "entente" || word == "--" || strings.HasSuffix(word, ".") {
+			break
+		}
+	}
+	return ""
+}
+
 // proseWords may follow a command that has subcommands, as in "entente inbox lists them".
 var proseWords = []string{"and", "is", "lists", "or", "runs", "shows"}
 
@@ -115,7 +155,9 @@ func userTexts(repo fs.FS, name string) ([]string, error) {
 	}
 	switch ext {
 	case ".go":
-		return append(stringLiterals(src), lists.Map(suggestion.FindAllStringSubmatch(string(src), -1), func(m []string) string { return "entente " + m[1] })...), nil
+		return append(stringLiterals(src), lists.Map(suggestion.FindAllStringSubmatch(string(src), -1), func(m []string) string {
+			return "entente " + m[1] + " " + strings.Join(suggestedFlag.FindAllString(m[2], -1), " ")
+		})...), nil
 	case ".md":
 		return codeSpan.FindAllString(string(src), -1), nil
 	}

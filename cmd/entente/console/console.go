@@ -25,7 +25,7 @@ import (
 
 // ForAgent returns the console of the agent behind api.
 func ForAgent(api *admin.API, log *slog.Logger) *web.Site {
-	site := web.NewSite(web.Config{Log: log, Frame: agentFrame(api), Names: agentNames(api), Manual: manualFor, Nav: []web.NavItem{
+	site := web.NewSite(web.Config{Log: log, Frame: agentFrame(api), Names: agentNames(api), Logo: agentLogos(api), Manual: manualFor, Nav: []web.NavItem{
 		{Label: "Syncs", Path: "/syncs", Icon: "sync", Also: []string{"/", "/mappings", "/partners", "/backfills"}},
 		{Label: "Inbox", Path: "/inbox", Icon: "inbox"},
 		{Label: "Systems", Path: "/connections", Icon: "connection"},

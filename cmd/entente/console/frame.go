@@ -10,7 +10,9 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/syncpage"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/connectors/kit/cache"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
 )
 
@@ -51,5 +53,20 @@ func agentNames(api *admin.API) func(context.Context) *names.Names {
 		defer cancel()
 		all, _ := names.Load(ctx, api)
 		return all
+	}
+}
+
+// logoLifetime is how long the logos are reused, and so how long that of a new profile may be missing.
+const logoLifetime = time.Minute
+
+// agentLogos returns web.Config.Logo.
+func agentLogos(api *admin.API) func(string) *adminv1.Logo {
+	recent := &cache.Map[string, []*adminv1.ConnectorInfo]{TTL: logoLifetime}
+	return func(connector string) *adminv1.Logo {
+		all, _ := recent.Get(context.Background(), "", func(ctx context.Context) ([]*adminv1.ConnectorInfo, error) {
+			resp, err := api.ListConnectors(ctx, &adminv1.ListConnectorsRequest{})
+			return resp.GetConnectors(), err
+		}) // after an error, the tiles have letters
+		return lists.FindBy(all, (*adminv1.ConnectorInfo).GetName, connector).GetLogo()
 	}
 }

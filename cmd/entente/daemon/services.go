@@ -18,9 +18,10 @@ func (p *Process) mountServices(mux *http.ServeMux) {
 	p.Pacts.Handle(mux)
 	p.files = setup.New(setup.Config{
 		File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Commit: p.Supervisor.Commit, Audit: p.Audit, Now: time.Now,
-		FormerPairs: p.Supervisor.FormerPairs, CountReceived: p.Supervisor.CountReceived,
+		FormerPairs: p.Supervisor.FormerPairs, FindLinked: p.Supervisor.FindLinked, CountReceived: p.Supervisor.CountReceived,
 		WasUsed: p.Supervisor.WasUsed, Hub: p.ownHub, Agent: admin.Bind(adminrpc.NewLocalClient(mux)),
 	})
+	p.files.LoadDrafts(p.Initial.Config.Dir)
 	p.files.Handle(mux)
 	settings := setup.NewSettings(p.files, p.ownHub, p.console)
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewSettingsServiceHandler(settings, adminrpc.HandlerOptions())))

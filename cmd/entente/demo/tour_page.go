@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -146,8 +146,9 @@ func (v *sideView) readSystem() {
 
 // settings returns the values that the setup wizard asks for.
 func (c tourConnection) settings() []setting {
-	labels := setup.SignInLabelsOf(c.Connector, connectors.AuthMethod(c.Method))
-	all := []setting{
+	specs, _ := all.Specs() // the demo has started with them
+	labels := specs[c.Connector].Setup.SignInWith(connectors.AuthMethod(c.Method))
+	settings := []setting{
 		{"Address", c.URL},
 		{"Sign-in method", labels.Method},
 		{cmp.Or(labels.User, "User name"), c.Username},
@@ -157,8 +158,8 @@ func (c tourConnection) settings() []setting {
 	}
 	for _, values := range []map[string]string{c.Options, c.Scope} {
 		for _, key := range lists.SortedKeys(values) {
-			all = append(all, setting{strings.ToUpper(key[:1]) + strings.ReplaceAll(key[1:], "_", " "), values[key]})
+			settings = append(settings, setting{strings.ToUpper(key[:1]) + strings.ReplaceAll(key[1:], "_", " "), values[key]})
 		}
 	}
-	return slices.DeleteFunc(all, func(s setting) bool { return s.Value == "" })
+	return slices.DeleteFunc(settings, func(s setting) bool { return s.Value == "" })
 }

@@ -181,13 +181,14 @@ func isPaused(s *adminv1.SystemStatus) bool {
 // judge sets the verdict. needs is the number of the inbox's items.
 func (o *Overview) judge(needs int) {
 	attention := english.Plural(needs, "thing needs", "things need") + " you"
-	idle := lists.Find(o.Syncs, func(s *SyncState) bool { return s.Tone == "pause" || s.Tone == "wait" })
+	syncs := lists.Without(o.Syncs, (*SyncState).IsDraft)
+	idle := lists.Find(syncs, func(s *SyncState) bool { return s.Tone == "pause" || s.Tone == "wait" })
 	switch {
 	case needs > 0 && o.Notices[0].Tone == "bad":
 		o.Verdict = State{"bad", "Syncing has stopped", attention + "."}
 	case needs > 0:
 		o.Verdict = State{Tone: "warn", Text: attention}
-	case len(o.Syncs)+len(o.Notices) == 0:
+	case len(syncs)+len(o.Notices) == 0:
 		o.Verdict.Text = "Nothing syncs yet"
 	case idle != nil && idle.Tone == "pause":
 		o.Verdict = State{Tone: "pause", Text: "A sync is paused"}

@@ -61,6 +61,7 @@ func DescribeState(info *adminv1.PactInfo) string {
 		return "sync " + info.Name + " does not sync, because this installation is revoked"
 	}
 	phrase := map[adminv1.PactState]string{
+		adminv1.PactState_PACT_STATE_DRAFT:      "has not been started",
 		adminv1.PactState_PACT_STATE_INVITED:    "waits for the invited partner to accept",
 		adminv1.PactState_PACT_STATE_PENDING:    "waits for the members' signatures",
 		adminv1.PactState_PACT_STATE_ENDED:      "has ended",
@@ -102,11 +103,12 @@ func IsOver(info *adminv1.PactInfo) bool {
 	}
 }
 
-// EarlierPacts returns the pacts that are over, except the named one. A new pact may adopt their
+// EarlierPacts returns the pacts with a partner that are over, except the named one. A new pact may adopt their
 // links.
 func EarlierPacts(pacts []*adminv1.PactInfo, name string) (names []string) {
 	for _, p := range pacts {
-		if IsOver(p) && p.Name != name {
+		terms, _ := pact.Decode(p.GetActive().GetDocument())
+		if isOwn := terms != nil && len(terms.Members)+len(terms.Former) == 1; IsOver(p) && p.Name != name && !isOwn {
 			names = append(names, p.Name)
 		}
 	}

@@ -77,8 +77,11 @@ func (s *Sync) FieldsPath(partner string) string {
 
 // Pending reports whether the sync lacks a side, or has one whose setup has not been finished.
 func (s *Sync) Pending() bool {
-	return len(s.Sides) == 0 || slices.ContainsFunc(s.Sides, func(side Side) bool { return side.Pending })
+	return len(s.Sides) == 0 || s.IsDraft() || slices.ContainsFunc(s.Sides, func(side Side) bool { return side.Pending })
 }
+
+// IsDraft reports whether the sync is only an unfinished setup, which no hub knows.
+func (s *Sync) IsDraft() bool { return s.Pact.GetState() == adminv1.PactState_PACT_STATE_DRAFT }
 
 // ListSyncs returns the agent's syncs, sorted by name.
 func ListSyncs(ctx context.Context, api *admin.API) ([]*Sync, error) {

@@ -148,7 +148,7 @@ func DescribeTrigger(c *adminv1.RecordCount) string {
 		return fmt.Sprintf("Any %s that gets the label %s is copied.", c.Noun, m[1])
 	}
 	if c.GetManual() {
-		return fmt.Sprintf("Any %s is copied once an internal note has /escalate alone on its first line.", c.Noun)
+		return fmt.Sprintf("Any %s is copied once an internal note has %s alone on its first line.", c.Noun, strings.TrimSpace("/escalate "+c.Addressee))
 	}
 	return ""
 }

@@ -33,6 +33,16 @@ const (
 	Customer = "customer"
 )
 
+// The jobs that a setup has if it begins on the command line. The console has more.
+const (
+	// JobSwitch is for systems that another tool has synced.
+	JobSwitch = "switch"
+	JobOther  = "other"
+)
+
+// LikeUsage describes the flag --like.
+const LikeUsage = "start from the fields and rules of this `SYNC`, such as that of your last customer"
+
 // FindTemplate returns the setup.Template of the first system and of the second, and whether the name is known.
 func FindTemplate(name string) ([2]string, bool) {
 	sides, ok := map[string][2]string{

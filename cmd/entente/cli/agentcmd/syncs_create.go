@@ -23,7 +23,7 @@ import (
 // syncCreation is one run of "sync create".
 type syncCreation struct {
 	accounts
-	template, label, kind, name, existing, from, pairs               string
+	template, label, kind, name, existing, from, like, pairs         string
 	renumber, try, noStart, skipStatements, public, dryRun, children bool
 	counters, alwaysAllow                                            []string
 }
@@ -70,6 +70,7 @@ Entente too, use the console or entente sync invite.`,
 	flags.StringVar(&f.existing, "existing", "", "also share the existing records: copy them, or ask if both sides have some (default: none, except from databases and files)")
 	flags.StringVar(&f.pairs, "pairs", "", "first link the records that another tool has synced, and copy the others: a CSV file, or SYSTEM:FIELD for a field with the other side's number")
 	flags.StringVar(&f.from, "from", "", "take the fields and rules from this file of entente sync export, instead of a template")
+	flags.StringVar(&f.like, "like", "", display.LikeUsage)
 	cmdutil.AddDryRunFlag(c, &f.dryRun, "show the files, and what does not fit, without creating the sync")
 	flags.BoolVar(&f.public, "public", false, "write to a system even if everybody can read it, as with a public repository")
 	flags.Bool("all-files", false, display.AllFilesUsage)
@@ -84,8 +85,8 @@ Entente too, use the console or entente sync invite.`,
 	flags.BoolVar(&f.noStart, "no-start", false, "only write and check the files; the same command without this flag starts the sync")
 	flags.BoolVar(&f.skipStatements, "skip-statements", false, "continue although a database lacks something that needs SQL statements")
 	flags.BoolP("yes", "y", false, "run the SQL statements that a database needs without asking")
-	c.MarkFlagsMutuallyExclusive("from", "template")
-	c.MarkFlagsMutuallyExclusive("from", "kind")
+	c.MarkFlagsMutuallyExclusive("from", "like", "template")
+	c.MarkFlagsMutuallyExclusive("from", "like", "kind")
 	f.accounts.addFlags(c)
 	return c
 }
@@ -106,6 +107,9 @@ func (f *syncCreation) run(c *Session, args []string) error {
 		if !strings.Contains(text, "=") || !slices.ContainsFunc(args, func(arg string) bool { return arg == name || strings.HasPrefix(arg, name+":") }) {
 			return render.Usagef("--owner: write NAME=COMPANY, with the name of one of the two systems")
 		}
+	}
+	if f.like != "" {
+		f.like = c.SyncID(f.like)
 	}
 	var systems []*system
 	for i, arg := range args {
@@ -128,6 +132,11 @@ func (f *syncCreation) run(c *Session, args []string) error {
 	}
 	if err != nil {
 		return err
+	}
+	if s.IsDraft() && !f.keepsDraft() {
+		if _, err := c.ApplyChange(c.Ctx, &adminv1.SyncChange{Pact: s.Name, Register: true}); err != nil {
+			return err
+		}
 	}
 	preview, err := checkSetup(c, s)
 	if err != nil {
@@ -175,6 +184,10 @@ func (f *syncCreation) run(c *Session, args []string) error {
 	return c.Done(strings.Join(slices.Concat([]string{summary}, preview.Notes, counts), "\n"), next, result)
 }
 
+// keepsDraft reports whether the sync can be a draft until its start. Other commands work on the sync of --no-start, and pairs are
+// linked before the start.
+func (f *syncCreation) keepsDraft() bool { return !f.noStart && f.pairs == "" }
+
 // findUnfinished returns the sync of these systems that an earlier run has not started, or nil.
 func findUnfinished(c *Session, systems []*system) (*display.Sync, error) {
 	all, err := display.ListSyncs(c.Ctx, c.API)
@@ -214,7 +227,14 @@ func hasTitledScope(c *Session, s *display.Sync, one *system) bool {
 
 // change returns the edit of an empty sync that the flags ask for.
 func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.SyncChange, error) {
-	req := &adminv1.SyncChange{Name: f.name, Renumber: f.renumber, Counters: f.counters, AlwaysAllow: f.alwaysAllow}
+	req := &adminv1.SyncChange{
+		Name: f.name, Renumber: f.renumber, Counters: f.counters, AlwaysAllow: f.alwaysAllow, Like: f.like, Draft: f.keepsDraft(), Job: display.JobOther,
+	}
+	if f.pairs != "" {
+		req.Job = display.JobSwitch
+	} else if f.existing == "copy" {
+		req.ExistingAnswer = f.existing
+	}
 	kind, err := f.chooseKind(c, systems)
 	if err != nil {
 		return nil, err
@@ -251,6 +271,9 @@ func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.Syn
 	}
 	if f.skipStatements {
 		req.Prepare = adminv1.SyncChange_PREPARE_SKIP
+	}
+	if f.like != "" {
+		return req, nil
 	}
 	if f.from == "" {
 		c.PrintErrf("template %s, from %s to %s\n", name, systems[0].side.Connection, systems[1].side.Connection)
@@ -290,11 +313,11 @@ func (f *syncCreation) chooseKind(c *cobra.Command, systems []*system) (string, 
 	switch {
 	case f.kind != "":
 		return f.kind, nil
-	case f.from == "" && f.label == "" && slices.Contains([]string{"", display.Mirror, display.Copy}, f.template) && listsObjects(systems):
+	case f.from+f.like == "" && f.label == "" && slices.Contains([]string{"", display.Mirror, display.Copy}, f.template) && listsObjects(systems):
 		return display.KindTables, nil
 	case len(fitting) == 0:
 		return kindFields, nil
-	case len(fitting) == 1, f.from != "": // an exported sync has its own fields
+	case len(fitting) == 1, f.from+f.like != "": // an exported sync has its own fields
 		return fitting[0], nil
 	case fitting[0] == builtin.Ticket && (f.label != "" || f.template != "" && f.template != display.Mirror && f.template != display.Copy):
 		return builtin.Ticket, nil
@@ -358,7 +381,7 @@ func (f *syncCreation) create(c *Session, systems []*system) (*display.Sync, err
 		}
 		offerAllFiles(c, req, proposal)
 	}
-	if req.Builtin == "contact" && req.Exported == nil {
+	if req.Builtin == "contact" && f.from+f.like == "" {
 		if err := askNewPeople(c, systems); err != nil {
 			return nil, err
 		}

@@ -164,7 +164,7 @@ func (w *Workspace) readBinding(s source) {
 	}
 	if spec, named := w.specs[b.Connector()]; named {
 		_, invalid := config.ParseScope(spec, b.System(), b.Object(), b.Scope())
-		w.findings = append(w.findings, config.ScopeFindings(&b.Header, invalid)...)
+		w.findings = slices.Concat(w.findings, config.ScopeFindings(&b.Header, invalid), b.CheckRoutes(spec))
 	}
 	w.findings = append(w.findings, w.checkSavedSchema(s, b)...)
 	w.Bindings = append(w.Bindings, b)

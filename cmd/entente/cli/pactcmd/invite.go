@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -70,9 +71,13 @@ entente agent init --rekey with its recovery key, add --replace.`,
 	flags.BoolVar(&f.request.Replace, "replace", false, "the invited installation replaces all others of PARTNER")
 	flags.StringVar(&f.request.Hub, "hub", "", "put a new sync on this hub, as named with entente agent join (default: the first hub)")
 	flags.StringVar(&f.hubAddress, "hub-address", "", "under entente up, open the hub to other machines, which reach it at this HOST or HOST:PORT; it is remembered")
+	flags.StringVar(&f.binding.change.Like, "like", "", "with --from, "+display.LikeUsage)
 	c.MarkFlagsMutuallyExclusive("add-member", "name")
 	c.MarkFlagsMutuallyExclusive("hub", "hub-address")
 	f.binding.add(c)
+	for _, other := range []string{"pact", "add-member", "replace", "template"} {
+		c.MarkFlagsMutuallyExclusive("like", other)
+	}
 	f.save.Add(c, "code")
 	f.save.Wrap(c)
 	cmdutil.AddYesFlag(c)
@@ -281,6 +286,11 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 		return display.Terms(existing.Active)
 	}
 	switch source := cmp.Or(f.pact, builtin.Ticket); {
+	case f.binding.change.Like != "":
+		if terms, err = f.termsLike(s, self, invited); err != nil {
+			return nil, err
+		}
+		f.mayRename = f.name == ""
 	case isFile(source):
 		if terms, err = loadFile(source); err != nil {
 			return nil, err
@@ -306,6 +316,33 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 	case f.needsActivePact(string(self)) && info != nil && isFile(f.pact):
 		return terms, s.checkCurrent(f.pact, terms, info)
 	}
+	return terms, nil
+}
+
+// termsLike returns the terms of the sync that --like names, for another partner. It sets the template of that sync's rules.
+func (f *inviteFlags) termsLike(s *session, self, invited crdt.Site) (*pact.Pact, error) {
+	like := &f.binding.change.Like
+	if *like = s.Names().ID(*like); f.binding.From == "" {
+		return nil, render.Usagef("--like needs --from")
+	}
+	earlier, err := display.FindSync(s.Ctx, s.API, *like)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := s.ExportSync(s.Ctx, &adminv1.ExportSyncRequest{Pact: *like})
+	if err != nil {
+		return nil, err
+	}
+	terms, err := setup.ImportTerms(resp.Exported, "", self)
+	if err != nil {
+		return nil, render.Usagef("--like: %w", err)
+	}
+	for _, side := range earlier.Sides {
+		if connection, _, _ := strings.Cut(f.binding.From, ":"); side.Connection.GetName() == connection {
+			f.binding.Template = side.Mappings[0].Template
+		}
+	}
+	terms.Name, terms.Members = crdt.Pact(cmp.Or(builtin.Identify(terms), "sync")), lists.SortedSet([]crdt.Site{self, invited})
 	return terms, nil
 }
 

@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -38,6 +39,12 @@ type connectData struct {
 	Earlier  *display.Sync
 	Continue string
 
+	// Syncs offers the syncs whose rules the new one can start from.
+	Syncs []web.Option
+
+	// stored has the choices of the setup to which the user has come back, or is nil. isRestoring means that the form gets them.
+	stored      *adminv1.SyncChange
+	isRestoring bool
 	// terms and partners describe the sync that the system joins. terms is nil for a new sync.
 	terms    *pact.Pact
 	partners string
@@ -58,19 +65,20 @@ type choices struct {
 }
 
 // syncSettings are the controls under "More options" that the agent's problems name.
-var syncSettings = []string{"label", "children", "name", "public", "exported"}
+var syncSettings = []string{"label", "children", "name", "public", "exported", "like"}
 
 // Asks reports whether the page asks one of the agent's questions, in place of showing the systems.
 func (d *connectData) Asks() bool { return d.Earlier != nil || len(d.Preparations)+len(d.Counters) > 0 }
 
 // ShowsOptions reports whether "More options" is open, because it has an error or a file.
 func (d *connectData) ShowsOptions(form *web.Form) bool {
-	return form.Get("exported") != "" || slices.ContainsFunc(syncSettings, func(name string) bool { return form.FieldError(name) != "" }) ||
+	return form.Get("exported")+form.Get("like") != "" || slices.ContainsFunc(syncSettings, func(name string) bool { return form.FieldError(name) != "" }) ||
 		slices.ContainsFunc(d.Pickers, func(k *picker) bool { return k.Scope != nil && k.Scope.Unfolded(form) })
 }
 
 // connectSystems is the second step. Its buttons pick and connect one system at a time. When all are connected, the
-// last button creates the pact and the bindings. With the parameter "sync", the step adds one system to that sync.
+// last button creates the pact and the bindings. With the parameter "sync", the step adds one system to that sync. With
+// the parameter "setup", it shows the choices of that unfinished setup, and replaces them.
 func (p *pages) connectSystems(r *web.Request) (web.Response, error) {
 	c, err := display.LoadCatalog(r.Ctx, p.api)
 	if err != nil {
@@ -86,6 +94,14 @@ func (p *pages) connectSystems(r *web.Request) (web.Response, error) {
 	form := r.Form
 	if !r.Posted {
 		form.Values = valuesOf(r.URL.Query())
+	}
+	if name := r.Query("setup"); name != "" {
+		if d.stored, err = p.storedChoices(r.Ctx, name); err != nil {
+			return nil, err
+		}
+		if d.Job, d.isRestoring = findJob(d.stored.Job), !r.Posted; d.isRestoring {
+			form.Values = valuesOfChoices(d.stored, c)
+		}
 	}
 	focus := applyPick(form)
 	isFinal := r.Posted && focus == "" && !form.Values.Has("back")
@@ -103,13 +119,27 @@ func (p *pages) connectSystems(r *web.Request) (web.Response, error) {
 	p.describe(r, d, c, form, focus)
 	page := p.views.Page("connect.html", d.Job.Heading, d).WithForm(form)
 	if !isFinal {
-		return page, nil
+		return d.keepingSystems(r, page), nil
 	}
 	next, err := p.create(r, d, form)
 	if next == "" {
 		return page, err
 	}
 	return web.Redirect(next, ""), nil
+}
+
+// keepingSystems returns page with an address that names the connected systems, so that they stay chosen after a reload.
+func (d *connectData) keepingSystems(r *web.Request, page web.Response) web.Response {
+	query := r.URL.Query()
+	for _, k := range d.Pickers {
+		if query.Del(k.Name); k.Connection != nil {
+			query.Set(k.Name, k.Connection.Name)
+		}
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		w.Header().Set("HX-Replace-Url", "/setup/connect?"+query.Encode())
+		page.ServeHTTP(w, req)
+	})
 }
 
 // valuesOf returns the form's values for a link to the second step, whose parameters "a" and "b" name connections.
@@ -158,11 +188,17 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 	if isReady && d.terms == nil {
 		kinds = chooseKinds(d.Job, systems)
 	}
-	for _, k := range d.Pickers {
+	if kind := form.Get("kind"); isReady && d.stored != nil && kind != "" && (d.isRestoring || kind == d.stored.Builtin) {
+		kinds = lists.Add(slices.Clone(kinds), kind) // the command line offers more
+	}
+	for i, k := range d.Pickers {
 		if k.Connection != nil && k.IsReady() {
 			k.Scope = p.newScopeForm(r.Ctx, k, d.terms)
 			k.Scope.preselect(form.Get(k.Name + "." + fieldProject))
 			k.Scope.foldUnused(kinds, k == a && d.terms == nil)
+			if d.isRestoring {
+				k.Scope.restore(r.Ctx, form, d.stored.Sides[i], form.Get("kind") == display.KindTables && len(k.Connector.DefaultTables) > 0)
+			}
 		}
 	}
 	if !isReady {
@@ -177,7 +213,7 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 	}
 	ch := &choices{HasLabels: slices.Contains(kinds, builtin.Ticket)}
 	if d.Choices = ch; d.terms == nil {
-		ch.Kinds = kindOptions(kinds, a.Title)
+		ch.Kinds, d.Syncs = kindOptions(kinds, a.Title), syncsOf(r.Ctx, a.Connection)
 		ch.HasTables = slices.ContainsFunc(systems, (*adminv1.ConnectorInfo).GetDatabase)
 		ch.HasIDs = !slices.ContainsFunc(systems, func(c *adminv1.ConnectorInfo) bool { return !c.Database })
 	}
@@ -187,7 +223,11 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 	case b.IsPartner():
 		ch.Ways = sideWays(a.Title, cmp.Or(setup.CompanyName(form.Get("partner")), "your partner"), ch.HasLabels, "")
 	default:
-		ch.Ways, ch.MayPass = pairWays(d.Job, a, b, kinds[0]), slices.Contains(kinds, "catalog") || slices.Contains(kinds, "contact")
+		var kept string
+		if d.stored != nil && len(d.stored.Sides) == 2 {
+			kept = templateOf(d.stored.Sides)
+		}
+		ch.Ways, ch.MayPass = pairWays(d.Job, a, b, kinds[0], kept), slices.Contains(kinds, "catalog") || slices.Contains(kinds, "contact")
 	}
 	for name, options := range map[string][]web.Option{"kind": ch.Kinds, "template": ch.Ways} {
 		if len(options) > 0 && form.Get(name) == "" {
@@ -205,6 +245,21 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 	}
 }
 
+// syncsOf returns the started syncs of a connection as options, after one for none. It returns nil if there are no such syncs.
+func syncsOf(ctx context.Context, connection *adminv1.ConnectionInfo) (options []web.Option) {
+	for _, s := range web.Names(ctx).Syncs {
+		if slices.ContainsFunc(s.Sides, func(side display.Side) bool {
+			return side.Connection.GetName() == connection.GetName() && !side.Pending
+		}) {
+			options = append(options, web.Option{Value: s.Pact.Name, Label: s.Title})
+		}
+	}
+	if options == nil {
+		return nil
+	}
+	return append(web.Options("=None"), options...)
+}
+
 // create creates the sync that the form describes, and returns the address of its preview. It returns "" if the form
 // has an error, or if the agent has a question.
 func (p *pages) create(r *web.Request, d *connectData, form *web.Form) (next string, err error) {
@@ -216,19 +271,22 @@ func (p *pages) create(r *web.Request, d *connectData, form *web.Form) (next str
 	if req.Pact = r.Query("sync"); !isComplete || !form.Valid() {
 		return "", nil
 	}
-	if d.Earlier, err = p.findEarlier(r.Ctx, req, sides); err != nil {
+	if d.Earlier, err = p.findEarlier(r.Ctx, req, sides, r.Query("setup")); err != nil {
 		return "", err
 	}
-	if d.Earlier != nil {
-		if form.Get("replace") != d.Earlier.Name {
-			d.Continue = d.previewURL(d.Earlier.Name, form)
-			return "", nil
-		}
-		if _, err := p.api.ApplyChange(r.Ctx, &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC, Pact: d.Earlier.Name}); err != nil {
+	switch earlier := d.Earlier; {
+	case earlier == nil:
+	case earlier.Name != r.Query("setup") && form.Get("replace") != earlier.Name:
+		d.Continue = d.previewURL(earlier.Name, form)
+		return "", nil
+	case earlier.Name == r.Query("setup") && earlier.IsDraft():
+		req.Replaces = earlier.Name
+	default:
+		if _, err := p.api.ApplyChange(r.Ctx, &adminv1.SyncChange{Remove: adminv1.SyncChange_REMOVE_SYNC, Pact: earlier.Name}); err != nil {
 			return "", err
 		}
-		d.Earlier = nil
 	}
+	d.Earlier, req.Draft = nil, req.Pact == ""
 	resp, err := p.api.ApplyChange(r.Ctx, req)
 	if resp == nil {
 		form.SetError(err)
@@ -249,28 +307,20 @@ func (p *pages) create(r *web.Request, d *connectData, form *web.Form) (next str
 		}
 		return "", nil
 	}
-	p.creations.Store(resp.Pact, creation{d.Job.Name, resp.Notes})
 	return d.previewURL(resp.Pact, form), nil
 }
 
-// previewURL returns the address of a sync's preview, which has what is needed to come back to this step.
+// previewURL returns the address of a sync's preview.
 func (d *connectData) previewURL(sync string, form *web.Form) string {
 	if d.terms != nil {
 		return web.URL("/setup/preview", "sync", sync, "joins", 1)
 	}
-	partner := setup.CompanyName(form.Get("partner"))
-	back := []any{"job", d.Job.Name, "partner", partner, "kind", form.Get("kind"), "template", form.Get("template")}
-	for _, k := range d.Pickers {
-		if k.Scope != nil {
-			back = append(back, k.Name, k.Connection.Name, k.Name+"."+fieldProject, k.Scope.project(form))
-		}
-	}
-	return web.URL("/setup/preview", "sync", sync, "partner", partner, "back", web.URL("/setup/connect", back...))
+	return web.URL("/setup/preview", "sync", sync, "partner", setup.CompanyName(form.Get("partner")))
 }
 
-// findEarlier returns a sync of the same records that has never been started, or nil. Going back from the preview
-// leads to such a request.
-func (p *pages) findEarlier(ctx context.Context, req *adminv1.SyncChange, sides []*scopeForm) (*display.Sync, error) {
+// findEarlier returns the setup with the name back, to which the user has come back. If back is empty, it returns a setup of the same
+// records, as after the browser's own button. The result is nil if there is no such setup, or if it has been started.
+func (p *pages) findEarlier(ctx context.Context, req *adminv1.SyncChange, sides []*scopeForm, back string) (*display.Sync, error) {
 	all, err := display.ListSyncs(ctx, p.api)
 	if err != nil {
 		return nil, err
@@ -281,7 +331,7 @@ func (p *pages) findEarlier(ctx context.Context, req *adminv1.SyncChange, sides 
 		for i, form := range sides {
 			same = same && slices.ContainsFunc(s.Sides, func(side display.Side) bool { return side.Is(form.Connector, req.Sides[i]) })
 		}
-		if same && !wasStarted(s) {
+		if (back == "" && same || s.Name == back) && !wasStarted(s) {
 			return s, nil
 		}
 	}
@@ -312,7 +362,7 @@ func (p *pages) terms(ctx context.Context, name string) (terms *pact.Pact, partn
 // request returns what a form asks for, and the forms of its sides in the order of the request.
 func (d *connectData) request(form *web.Form) (req *adminv1.SyncChange, sides []*scopeForm) {
 	req = &adminv1.SyncChange{
-		Name: form.Get("name"), Renumber: form.Get("renumber") == "true", AskOwner: true,
+		Job: d.Job.Name, Like: form.Get("like"), Name: form.Get("name"), Renumber: form.Get("renumber") == "true", AskOwner: true,
 		Counters: form.Values["counters"], AskCounters: form.Get("counters-shown")+form.Get("prepare") == "",
 		AlwaysAllow: strings.Fields(strings.ReplaceAll(form.Get("always_allow"), ",", " ")),
 		Prepare:     adminv1.SyncChange_Prepare(adminv1.SyncChange_Prepare_value[form.Get("prepare")]),
@@ -350,6 +400,7 @@ func (d *connectData) request(form *web.Form) (req *adminv1.SyncChange, sides []
 	if name, reversed := strings.CutSuffix(chosen, reversedSuffix); len(sides) == 2 {
 		if templates, _ = display.FindTemplate(name); reversed && req.Exported == nil {
 			slices.Reverse(sides)
+			req.Reversed = true
 		}
 	}
 	for i, side := range sides {
@@ -365,6 +416,7 @@ func (d *connectData) request(form *web.Form) (req *adminv1.SyncChange, sides []
 		if crm == 1 {
 			slices.Reverse(sides)
 			slices.Reverse(req.Sides)
+			req.Reversed = !req.Reversed
 		}
 	}
 	return req, sides

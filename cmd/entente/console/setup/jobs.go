@@ -46,8 +46,8 @@ func (s slot) suggests(c *adminv1.ConnectorInfo) bool {
 const (
 	jobPartner = "partner"
 	jobAccount = "account" // with a partner that runs no Entente
-	jobSwitch  = "switch"
-	jobOther   = "other"
+	jobSwitch  = display.JobSwitch
+	jobOther   = display.JobOther
 )
 
 // jobs returns all jobs, in the order of their cards.

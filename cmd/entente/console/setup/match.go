@@ -59,6 +59,9 @@ func (p *pages) match(r *web.Request) (web.Response, error) {
 	if len(s.Sides) == 0 || version == nil {
 		return web.Redirect(s.Path(), ""), nil
 	}
+	if s.IsDraft() { // the preview's button makes it a sync that can link records
+		return web.Redirect(s.FieldsPath(r.Query("partner")), ""), nil
+	}
 	d, form := &matchData{Sync: s}, r.Submitted()
 	if d.Terms, err = display.Terms(version); err != nil {
 		return nil, err

@@ -35,7 +35,7 @@ type previewData struct {
 	From, To display.Side
 	// EmptyRows are the fields that sync, but have no value in this example. They are not in Rows.
 	EmptyRows []*adminv1.PreviewRow
-	// Back is the address of the second step, or "" if the user has not come from there.
+	// Back is the address of the second step, or "" if that cannot show the choices.
 	Back string
 	// Example counts from 1.
 	Example uint32
@@ -64,9 +64,16 @@ func (p *pages) preview(r *web.Request) (web.Response, error) {
 		_, err := p.api.ApplyChange(r.Ctx, edit)
 		form.SetError(err)
 	}
-	d := &previewData{Sync: s, Back: r.Back("")}
+	d := &previewData{Sync: s}
 	if d.startBar, err = p.newStartBar(r, s); err != nil {
 		return nil, err
+	}
+	choices := d.Proposal.Choices
+	if partner := choices.GetPartner(); partner != "" && r.Query("partner") == "" && r.Header.Get("HX-Request") == "" && !r.Posted {
+		return web.Redirect(s.FieldsPath(partner), ""), nil // the pages that follow take it from the address
+	}
+	if canGoBack(choices) && !wasStarted(s) {
+		d.Back = web.URL("/setup/connect", "setup", s.Name)
 	}
 	if r.Posted && edit == nil {
 		if next := p.start(r, s, d.startBar); next != nil {
@@ -154,7 +161,7 @@ func (p *pages) addChecks(ctx context.Context, d *previewData) error {
 	if err != nil {
 		return err
 	}
-	notes := p.creationOf(d.Sync).notes
+	notes := d.Proposal.SetupNotes
 	for _, note := range slices.Concat(notes, display.Except(d.Proposal.Notes, notes)) {
 		if id, rest, ok := strings.Cut(note, ": "); ok && !strings.Contains(id, " ") {
 			note = d.Sync.Names.Connection(id) + ": " + rest

@@ -31,9 +31,6 @@ const (
 
 	settingKey  = "key"
 	typesPrefix = "types/"
-
-	// usualTable is the one that most users of ServiceNow sync.
-	usualTable = "incident"
 )
 
 // scopeForm is the part of a form in which a user chooses a project, tables or a file.
@@ -113,14 +110,6 @@ func (f *scopeForm) foldUnused(kinds []string, isFirst bool) {
 	f.Basic, f.Advanced = lists.Without(f.Basic, isUnused), slices.Concat(lists.Filter(f.Basic, isUnused), f.Advanced)
 }
 
-// project returns the value of the first setting in a submitted form, unless that is a list of tables.
-func (f *scopeForm) project(form *web.Form) string {
-	if len(f.Connector.Scope) == 0 || f.Connector.Database {
-		return ""
-	}
-	return form.Get(f.control(form, f.Connector.Scope[0].Key))
-}
-
 // offer turns the first setting into a list. A value that is not listed can still be typed.
 func (f *scopeForm) offer(scopes []*adminv1.ScopeChoice) {
 	first := &f.Basic[0]
@@ -133,7 +122,7 @@ func (f *scopeForm) offer(scopes []*adminv1.ScopeChoice) {
 		return
 	case first.Required:
 		first.Help, first.Options = "", web.Options("=Choose…")
-		if choice := lists.Find(scopes, func(s *adminv1.ScopeChoice) bool { return len(scopes) == 1 || s.Value == usualTable }); choice != nil {
+		if choice := lists.Find(scopes, func(s *adminv1.ScopeChoice) bool { return len(scopes) == 1 || s.Value == f.Connector.UsualScope }); choice != nil {
 			first.Value = choice.Value
 		}
 	case strings.Contains(first.Help, "default all"):
@@ -178,14 +167,7 @@ func (f *scopeForm) control(form *web.Form, key string) string {
 
 // AllFiles returns the choice for a system that does not record the comment of a file, or nil.
 func (f *scopeForm) AllFiles() []web.Field {
-	help := map[string]string{
-		"jira": "The file of a restricted comment can then leave too. Without this, a partner, a customer or the public gets only the files " +
-			"that came with the issue, that its reporter attached, or that the description or a shared comment shows. Your own staff get all files anyway.",
-		"servicenow": "The file of a work note can then leave too. Without this, a file is sent only if it came with the ticket, " +
-			"the caller attached it, or an additional comment names it.",
-		"servicedeskplus": "The file of a private note can then leave too. Without this, a request's file is sent only if it came with the request, " +
-			"the requester attached it, or a public note names it.",
-	}[f.Connector.Name]
+	help := f.Connector.AllFilesHelp
 	if help == "" {
 		return nil
 	}

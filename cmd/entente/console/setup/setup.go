@@ -12,7 +12,6 @@ import (
 	"html/template"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -26,22 +25,6 @@ var files embed.FS
 type pages struct {
 	api   *admin.API
 	views *web.Templates
-	// creations has a creation for each sync that was created here and waits for its start, by its name.
-	creations sync.Map
-}
-
-// creation is what the preview remembers of the second step. It is lost when Entente restarts.
-type creation struct {
-	job string
-	// notes are those of the agent, which reports them only once.
-	notes []string
-}
-
-// creationOf returns the zero value if the sync's creation is not known.
-func (p *pages) creationOf(s *display.Sync) creation {
-	stored, _ := p.creations.Load(s.Name)
-	c, _ := stored.(creation)
-	return c
 }
 
 // Register adds the pages to a site.
@@ -60,6 +43,7 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /setup/progress", p.progress)
 	site.HandlePage("/setup/match", p.match)
 	site.HandlePage("/setup/trial", p.trial)
+	site.Handle("POST /setup/answer", p.storeAnswer)
 	site.Handle("POST /setup/discard", p.discard)
 }
 
@@ -102,7 +86,6 @@ func (p *pages) discard(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return web.RedirectError("/setup", err), nil
 	}
-	p.creations.Delete(s.Name)
 	return web.Redirect("/setup", "Discarded the setup of "+s.Title()+". Your systems stay connected."), nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -160,7 +161,11 @@ func (*fake) StartScan(context.Context, *adminv1.StartScanRequest) (*adminv1.Sta
 }
 
 func (f *fake) Propose(context.Context, *adminv1.ProposeRequest) (*adminv1.ProposeResponse, error) {
-	return &adminv1.ProposeResponse{Proposal: &adminv1.Proposal{Revision: "r1", PactActive: true, Previews: f.previews, Load: f.load}}, nil
+	proposal := &adminv1.Proposal{Revision: "r1", PactActive: true, Previews: f.previews, Load: f.load, SetupNotes: f.createResponse.Notes}
+	if f.created.GetDraft() {
+		proposal.Choices = proto.CloneOf(f.created)
+	}
+	return &adminv1.ProposeResponse{Proposal: proposal}, nil
 }
 
 func (f *fake) CheckSetup(_ context.Context, req *adminv1.CheckSetupRequest) (*adminv1.CheckSetupResponse, error) {
@@ -293,7 +298,8 @@ func TestAgentsAnswersAreShownInPlace(t *testing.T) {
 	if page.Follow().Want("Zendesk: the table logs is left out."); f.created.Prepare != adminv1.SyncChange_PREPARE_RUN {
 		t.Errorf("sent %v", f.created)
 	}
-	c.Get(wantPreview(t, page).Get("back")).Want("from Zendesk to Jira", `<option value="OPS" selected`)
+	page.Follow().Want(`href="/setup/connect?setup=ops"`)
+	c.Get("/setup/connect?setup=ops").Want("from Zendesk to Jira", `<option value="OPS" selected`)
 }
 
 func TestPartner(t *testing.T) {

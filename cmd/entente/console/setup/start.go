@@ -2,6 +2,7 @@ package setup
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -66,7 +67,9 @@ func (p *pages) newStartBar(r *web.Request, s *display.Sync) (*startBar, error) 
 	bar.isChat = slices.ContainsFunc(s.Sides, func(side display.Side) bool { return catalog.Connector(side.Connection.GetConnector()).GetWriteOnly() })
 	bar.Existing = existingControl(s, proposal, len(terms.Key) > 0, bar.isChat)
 	// Copying would duplicate the records of a user who switches from another tool. In doubt, nothing is copied.
-	switch job := p.creationOf(s).job; {
+	switch job, answer := proposal.Choices.GetJob(), proposal.Choices.GetExistingAnswer(); {
+	case web.HasOption(bar.Existing.Options, answer):
+		bar.Existing.Value = answer
 	case !web.HasOption(bar.Existing.Options, existingMatch):
 	case job == jobSwitch, job == "" && display.IsUntimed(proposal):
 		bar.Existing.Value = existingMatch
@@ -132,6 +135,10 @@ func (b *startBar) IsBlocked() bool { return display.IsBlocked(b.Proposal) }
 func (p *pages) start(r *web.Request, s *display.Sync, bar *startBar) web.Response {
 	answer := r.Get("existing")
 	if answer == existingMatch {
+		_, err := p.api.ApplyChange(r.Ctx, &adminv1.SyncChange{Pact: s.Name, Register: true, ExistingAnswer: answer})
+		if r.SetError(err); err != nil {
+			return nil
+		}
 		return web.Redirect(web.URL("/setup/match", "sync", s.Name, "partner", r.Query("partner")), "")
 	}
 	start := &adminv1.Start{Distinct: answer == existingCopy, Existing: answer == existingCopy || display.IsUntimed(bar.Proposal)}
@@ -143,6 +150,11 @@ func (p *pages) start(r *web.Request, s *display.Sync, bar *startBar) web.Respon
 	if r.SetError(err); err != nil {
 		return nil
 	}
-	p.creations.Delete(s.Name)
 	return p.started(r, s, applied)
+}
+
+// storeAnswer stores the answer about the existing records as soon as the user gives it.
+func (p *pages) storeAnswer(r *web.Request) (web.Response, error) {
+	_, err := p.api.ApplyChange(r.Ctx, &adminv1.SyncChange{Pact: r.Query("sync"), ExistingAnswer: r.Get("existing")})
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }), err
 }

@@ -54,8 +54,19 @@ func kindOptions(kinds []string, first string) []web.Option {
 	})
 }
 
-// pairWays returns the templates for two systems, beginning with the default.
-func pairWays(j *job, a, b *picker, kind string) []web.Option {
+// wayTexts has the label and the help of each template for two systems.
+var wayTexts = map[string][2]string{
+	display.Mirror:      {"Both ways", "You can edit on either side."},
+	display.Copy:        {"Only from {a} to {b}", "Nothing is written to {a}."},
+	display.Escalate:    {"Escalate from {a} to {b}", "Only tagged tickets are copied. Answers come back as internal notes."},
+	display.Provider:    {"The team in {a} is the provider", "Each side shares the tickets that it labels with the other’s name."},
+	display.Track:       {"Only follow", "Nothing is written to {a}."},
+	display.TrackLinked: {"Follow, and link back", "Each issue in {a} shows a link to its copy."},
+	display.Busy:        {"Only busy times, to {b}", "Each event arrives as “Busy”, without its text, place or guests."},
+}
+
+// pairWays returns the templates for two systems, beginning with the default. They include kept, unless that is empty.
+func pairWays(j *job, a, b *picker, kind, kept string) []web.Option {
 	areTwoCompanies := j.Name == jobAccount || display.OtherOwner(a.Connection, "") != display.OtherOwner(b.Connection, "")
 	usual, isReversed := display.DefaultTemplate(a.Connector, b.Connector, kind, areTwoCompanies)
 	names := []string{display.Mirror, display.Copy, display.Copy + reversedSuffix}
@@ -76,14 +87,8 @@ func pairWays(j *job, a, b *picker, kind string) []web.Option {
 	case j.kinds == nil && usual != display.Mirror:
 		names = append([]string{usual}, names...)
 	}
-	texts := map[string][2]string{
-		display.Mirror:      {"Both ways", "You can edit on either side."},
-		display.Copy:        {"Only from {a} to {b}", "Nothing is written to {a}."},
-		display.Escalate:    {"Escalate from {a} to {b}", "Only tagged tickets are copied. Answers come back as internal notes."},
-		display.Provider:    {"The team in {a} is the provider", "Each side shares the tickets that it labels with the other’s name."},
-		display.Track:       {"Only follow", "Nothing is written to {a}."},
-		display.TrackLinked: {"Follow, and link back", "Each issue in {a} shows a link to its copy."},
-		display.Busy:        {"Only busy times, to {b}", "Each event arrives as “Busy”, without its text, place or guests."},
+	if name, _ := strings.CutSuffix(kept, reversedSuffix); wayTexts[name] != [2]string{} {
+		names = lists.Add(slices.Clone(names), kept)
 	}
 	return lists.Map(names, func(value string) web.Option {
 		name, reversed := strings.CutSuffix(value, reversedSuffix)
@@ -91,7 +96,7 @@ func pairWays(j *job, a, b *picker, kind string) []web.Option {
 		if reversed {
 			fill = systemNames(b.Title, a.Title)
 		}
-		return web.Option{Value: value, Label: fill.Replace(texts[name][0]), Help: fill.Replace(texts[name][1])}
+		return web.Option{Value: value, Label: fill.Replace(wayTexts[name][0]), Help: fill.Replace(wayTexts[name][1])}
 	})
 }
 

@@ -44,7 +44,8 @@ func component(name string, data any) (template.HTML, error) {
 }
 
 // commonFuncs returns the template functions that do not depend on the request.
-func commonFuncs(now func() time.Time) template.FuncMap {
+func commonFuncs(config Config) template.FuncMap {
+	now := config.Now
 	withTone := func(name string) func(any, string) (template.HTML, error) {
 		return func(tone any, text string) (template.HTML, error) {
 			t := Tone(fmt.Sprint(tone))
@@ -57,7 +58,10 @@ func commonFuncs(now func() time.Time) template.FuncMap {
 	return template.FuncMap{
 		"url": URL, "segment": url.PathEscape, "number": Number, "count": Count, "bytes": Bytes, "sentence": Sentence,
 		"badge": withTone("badge"), "notice": withTone("notice"), "options": Options, "dict": dict, "steps": steps,
-		"externalLink": externalLink, "tile": tile,
+		"externalLink": externalLink,
+		"tile": func(connector, name string, size ...string) (template.HTML, error) {
+			return tile(config.Logo(connector), name, size...)
+		},
 		"icon": func(name any) (template.HTML, error) { return component("icon", name) },
 		"join": display.Join[string],
 		"at":   func(t any) (template.HTML, error) { return timeElement(t, time.Time{}) },

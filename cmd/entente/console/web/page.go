@@ -29,7 +29,7 @@ func (s *Site) Parse(files fs.FS, funcs template.FuncMap) *Templates {
 }
 
 func (s *Site) parse(files fs.FS, pattern string, funcs template.FuncMap) *Templates {
-	t := template.New("").Funcs(commonFuncs(s.config.Now)).Funcs((&Page{}).funcs(nil)).Funcs(funcs)
+	t := template.New("").Funcs(commonFuncs(s.config)).Funcs((&Page{}).funcs(nil)).Funcs(funcs)
 	return &Templates{site: s, master: template.Must(t.ParseFS(files, pattern))}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // maxBodyBytes limits a request's body. The largest forms carry a binding.
@@ -31,6 +32,8 @@ type Config struct {
 	Frame func(context.Context) Frame
 	// Names is called at most once for a request, and only if its page names a system or a sync. It may be nil.
 	Names func(context.Context) *names.Names
+	// Logo returns the logo of a connector, or nil if it is unknown. It may be nil.
+	Logo func(connector string) *adminv1.Logo
 	// Manual returns the address in the manual for the page that was registered with a pattern. It may be nil.
 	Manual func(pattern string) string
 	// Log receives the errors of templates. The default discards them.
@@ -119,8 +122,11 @@ func NewSite(config Config) *Site {
 	if config.Now == nil {
 		config.Now = time.Now
 	}
+	if config.Logo == nil {
+		config.Logo = func(string) *adminv1.Logo { return nil }
+	}
 	s := &Site{config: config, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection()}
-	s.layout = template.Must(template.New("").Funcs(commonFuncs(config.Now)).ParseFS(templateFiles, "layout.html"))
+	s.layout = template.Must(template.New("").Funcs(commonFuncs(config)).ParseFS(templateFiles, "layout.html"))
 	s.views = s.parse(templateFiles, "error.html", nil)
 	s.mux.Handle("GET /static/", Static())
 	s.HandleQuery("/", func(*Request) (Response, error) { return nil, NotFoundf("there is no page at this address") })

@@ -1,45 +1,44 @@
 package web
 
 import (
-	"fmt"
+	"cmp"
 	"hash/crc32"
 	"html/template"
+	"strconv"
 	"strings"
 	"unicode"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// brand is how the tile of a product looks. static/pages/tiles.css has its color.
-type brand struct {
-	// logo is a symbol of static/vendor/logos.svg. Without one, the tile has letters.
-	logo, letters string
-}
+// plainColors are for the products without a color of their own.
+var plainColors = []string{"#4a5a70", "#7a4bb0", "#0f7370", "#a1500f", "#a83a6b", "#3f5bb5"}
 
-// brands is keyed by connector.
-var brands = map[string]brand{
-	"asana": {logo: "asana"}, "azuredevops": {letters: "Az"}, "caldav": {letters: "Ca"}, "csv": {letters: "Cs"},
-	"freshdesk": {letters: "Fd"}, "freshservice": {letters: "Fs"}, "gitea": {logo: "gitea"}, "github": {logo: "github"},
-	"gitlab": {logo: "gitlab"}, "hubspot": {logo: "hubspot"}, "jira": {logo: "jira"}, "jsm": {logo: "jira"},
-	"linear": {logo: "linear"}, "mailchimp": {logo: "mailchimp"}, "mysql": {logo: "mysql"}, "postgres": {logo: "postgresql"},
-	"redmine": {letters: "Rm"}, "rt": {letters: "RT"}, "salesforce": {letters: "Sf"}, "servicedeskplus": {letters: "SD"},
-	"servicenow": {letters: "SN"}, "shopify": {logo: "shopify"}, "slack": {letters: "Sl"}, "sqlite": {logo: "sqlite"},
-	"stripe": {logo: "stripe"}, "woocommerce": {logo: "woo"}, "zammad": {letters: "Za"}, "zendesk": {logo: "zendesk"},
-}
-
-// plainColors is the number of colors in tiles.css for the products without a brand.
-const plainColors = 6
-
-// tile draws the logo of a connector's product, or else the first letters of name. Such a tile gets its color from name,
-// so it also suits a user's profile or a partner, whose connector is "". size is "small" or "large".
+// tile draws the logo of a product, which may be nil, or else the first letters of name. Such a tile gets its color from name, so it
+// also suits a partner. size is "small" or "large".
 //
 // Screen readers skip a tile, so the page must have the name as text too.
-func tile(connector, name string, size ...string) (template.HTML, error) {
-	b, isKnown := brands[connector]
-	color := connector
-	if !isKnown {
-		b.letters = initials(name)
-		color = fmt.Sprint("plain-", crc32.ChecksumIEEE([]byte(b.letters))%plainColors)
+func tile(logo *adminv1.Logo, name string, size ...string) (template.HTML, error) {
+	t := struct{ Icon, Path, Letters, Color, Classes string }{Icon: logo.GetIcon(), Path: logo.GetPath()}
+	if t.Icon+t.Path == "" {
+		t.Letters = cmp.Or(logo.GetLetters(), initials(name))
 	}
-	return component("tile", struct{ Logo, Letters, Color, Size string }{b.logo, b.letters, color, strings.Join(size, " ")})
+	t.Color = cmp.Or(logo.GetColor(), plainColors[crc32.ChecksumIEEE([]byte(initials(name)))%uint32(len(plainColors))])
+	classes := append([]string{"tile"}, size...)
+	if logo.GetWide() {
+		classes = append(classes, "wide-logo")
+	}
+	if isBright(t.Color) {
+		classes = append(classes, "bright")
+	}
+	t.Classes = strings.Join(classes, " ")
+	return component("tile", t)
+}
+
+// isBright reports whether white would be hard to see on a color such as #ffe01b.
+func isBright(color string) bool {
+	rgb, _ := strconv.ParseUint(strings.TrimPrefix(color, "#"), 16, 24) // anything else counts as black
+	return 299*(rgb>>16)+587*(rgb>>8&0xff)+114*(rgb&0xff) > 160_000
 }
 
 // initials returns the first two letters of a name, such as "Tr" for "tracker ops".

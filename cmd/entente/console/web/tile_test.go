@@ -1,37 +1,39 @@
 package web
 
 import (
-	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/entente-sync/entente/connectors/all"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-func TestEachTileHasItsColorAndLogo(t *testing.T) {
-	want := func(file, text string) {
-		t.Helper()
-		if content, err := staticFiles.ReadFile(file); !strings.Contains(string(content), text) {
-			t.Errorf("%s lacks %s (%v)", file, text, err)
-		}
+func TestEachIconOfAConnectorExists(t *testing.T) {
+	specs, err := all.Specs()
+	shapes, readErr := staticFiles.ReadFile("static/vendor/logos.svg")
+	if err != nil || readErr != nil {
+		t.Fatal(err, readErr)
 	}
-	for connector, b := range brands {
-		if want("static/pages/tiles.css", ".tile-"+connector+" {"); b.letters == "" {
-			want("static/vendor/logos.svg", `id="`+b.logo+`"`)
+	for name, spec := range specs {
+		if icon := spec.Setup.Logo.Icon; icon != "" && !strings.Contains(string(shapes), `id="`+icon+`"`) {
+			t.Errorf("there is no shape %q for %s", icon, name)
 		}
-	}
-	for i := range plainColors {
-		want("static/pages/tiles.css", fmt.Sprintf(".tile-plain-%d {", i))
 	}
 }
 
 func TestTiles(t *testing.T) {
-	for _, c := range [][3]string{
-		{"jira", "Jira OPS", "logos.svg#jira"},
-		{"servicenow", "ServiceNow", `data-letters="SN"`},
-		{`"><x`, "<tracker>", `data-letters="Tr"`},
-		{"", "яндекс", `data-letters="Ян"`},
+	for _, c := range []struct {
+		logo       *adminv1.Logo
+		name, want string
+	}{
+		{&adminv1.Logo{Icon: "jira"}, "Jira OPS", "logos.svg#jira"},
+		{&adminv1.Logo{Letters: "SN", Color: "#37793c"}, "ServiceNow", `data-letters="SN"`},
+		{&adminv1.Logo{Path: `M0 0"><x`, Color: "#ffe01b"}, "Mail", "bright"},
+		{&adminv1.Logo{Color: `"><x`}, "<tracker>", `data-letters="Tr"`},
+		{nil, "яндекс", `data-letters="Ян"`},
 	} {
-		if got, err := tile(c[0], c[1]); !strings.Contains(string(got), c[2]) || strings.Contains(string(got), "<x") || strings.Contains(string(got), "style") {
-			t.Errorf("%s: got %s and %v, want %s", c[1], got, err, c[2])
+		if got, err := tile(c.logo, c.name); !strings.Contains(string(got), c.want) || strings.Contains(string(got), "<x") || strings.Contains(string(got), "style") {
+			t.Errorf("%s: got %s and %v, want %s", c.name, got, err, c.want)
 		}
 	}
 }

@@ -45,6 +45,8 @@ const (
 	PactState_PACT_STATE_NOT_LISTED PactState = 9
 	// The pact does not sync until a removal is confirmed, or its file can be written.
 	PactState_PACT_STATE_SUSPENDED PactState = 10
+	// Only this agent has the terms, because their setup has not been started. PactInfo.active has them, without signatures.
+	PactState_PACT_STATE_DRAFT PactState = 11
 )
 
 // Enum value maps for PactState.
@@ -61,6 +63,7 @@ var (
 		8:  "PACT_STATE_ERASED",
 		9:  "PACT_STATE_NOT_LISTED",
 		10: "PACT_STATE_SUSPENDED",
+		11: "PACT_STATE_DRAFT",
 	}
 	PactState_value = map[string]int32{
 		"PACT_STATE_UNSPECIFIED":      0,
@@ -74,6 +77,7 @@ var (
 		"PACT_STATE_ERASED":           8,
 		"PACT_STATE_NOT_LISTED":       9,
 		"PACT_STATE_SUSPENDED":        10,
+		"PACT_STATE_DRAFT":            11,
 	}
 )
 
@@ -2907,7 +2911,7 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\amisfits\x18\x01 \x03(\v2\x1f.entente.admin.v1.BindingMisfitR\amisfits\"^\n" +
 	"\rBindingMisfit\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x125\n" +
-	"\bfindings\x18\x02 \x03(\v2\x19.entente.admin.v1.ProblemR\bfindings*\x9e\x02\n" +
+	"\bfindings\x18\x02 \x03(\v2\x19.entente.admin.v1.ProblemR\bfindings*\xb4\x02\n" +
 	"\tPactState\x12\x1a\n" +
 	"\x16PACT_STATE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12PACT_STATE_INVITED\x10\x01\x12\x16\n" +
@@ -2920,7 +2924,8 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x11PACT_STATE_ERASED\x10\b\x12\x19\n" +
 	"\x15PACT_STATE_NOT_LISTED\x10\t\x12\x18\n" +
 	"\x14PACT_STATE_SUSPENDED\x10\n" +
-	"2\x9d\r\n" +
+	"\x12\x14\n" +
+	"\x10PACT_STATE_DRAFT\x10\v2\x9d\r\n" +
 	"\vPactService\x12Y\n" +
 	"\tListPacts\x12\".entente.admin.v1.ListPactsRequest\x1a#.entente.admin.v1.ListPactsResponse\"\x03\x90\x02\x01\x12S\n" +
 	"\aGetPact\x12 .entente.admin.v1.GetPactRequest\x1a!.entente.admin.v1.GetPactResponse\"\x03\x90\x02\x01\x12i\n" +

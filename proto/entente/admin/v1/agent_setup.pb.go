@@ -71,7 +71,7 @@ func (x SyncChange_Prepare) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SyncChange_Prepare.Descriptor instead.
 func (SyncChange_Prepare) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{25, 0}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26, 0}
 }
 
 // Remove deletes binding files. The records stay in their systems, and so do the connections.
@@ -123,7 +123,7 @@ func (x SyncChange_Remove) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SyncChange_Remove.Descriptor instead.
 func (SyncChange_Remove) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{25, 1}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26, 1}
 }
 
 type FieldEdit_Kind int32
@@ -194,7 +194,7 @@ func (x FieldEdit_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FieldEdit_Kind.Descriptor instead.
 func (FieldEdit_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{27, 0}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28, 0}
 }
 
 // ConnectorSetting describes one setting of a connection or scope.
@@ -420,6 +420,11 @@ type ConnectorInfo struct {
 	WriteOnly bool `protobuf:"varint,18,opt,name=write_only,json=writeOnly,proto3" json:"write_only,omitempty"`
 	// For a CRM whose objects a database can keep as tables: those that sync unless the first scope setting lists others.
 	DefaultTables []string `protobuf:"bytes,30,rep,name=default_tables,json=defaultTables,proto3" json:"default_tables,omitempty"`
+	// The value of the first scope setting that most users choose, if there is one.
+	UsualScope string `protobuf:"bytes,31,opt,name=usual_scope,json=usualScope,proto3" json:"usual_scope,omitempty"`
+	// What SetupSide.all_files lets leave this system, and what leaves without it. It is empty if that has no effect.
+	AllFilesHelp  string `protobuf:"bytes,32,opt,name=all_files_help,json=allFilesHelp,proto3" json:"all_files_help,omitempty"`
+	Logo          *Logo  `protobuf:"bytes,33,opt,name=logo,proto3" json:"logo,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -587,6 +592,107 @@ func (x *ConnectorInfo) GetDefaultTables() []string {
 	return nil
 }
 
+func (x *ConnectorInfo) GetUsualScope() string {
+	if x != nil {
+		return x.UsualScope
+	}
+	return ""
+}
+
+func (x *ConnectorInfo) GetAllFilesHelp() string {
+	if x != nil {
+		return x.AllFilesHelp
+	}
+	return ""
+}
+
+func (x *ConnectorInfo) GetLogo() *Logo {
+	if x != nil {
+		return x.Logo
+	}
+	return nil
+}
+
+// Logo is how the console draws a product. Without a shape or letters, it gets the first letters of its name.
+type Logo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The background, such as "#0052cc", or empty for one that follows from the name.
+	Color   string `protobuf:"bytes,1,opt,name=color,proto3" json:"color,omitempty"`
+	Letters string `protobuf:"bytes,2,opt,name=letters,proto3" json:"letters,omitempty"`
+	// The shape: the data of an SVG path in a square of 24 units, or the name of one of the console's own.
+	Path string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
+	Icon string `protobuf:"bytes,4,opt,name=icon,proto3" json:"icon,omitempty"`
+	// Draw the shape larger.
+	Wide          bool `protobuf:"varint,5,opt,name=wide,proto3" json:"wide,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Logo) Reset() {
+	*x = Logo{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Logo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Logo) ProtoMessage() {}
+
+func (x *Logo) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Logo.ProtoReflect.Descriptor instead.
+func (*Logo) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Logo) GetColor() string {
+	if x != nil {
+		return x.Color
+	}
+	return ""
+}
+
+func (x *Logo) GetLetters() string {
+	if x != nil {
+		return x.Letters
+	}
+	return ""
+}
+
+func (x *Logo) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *Logo) GetIcon() string {
+	if x != nil {
+		return x.Icon
+	}
+	return ""
+}
+
+func (x *Logo) GetWide() bool {
+	if x != nil {
+		return x.Wide
+	}
+	return false
+}
+
 type ListConnectorsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -595,7 +701,7 @@ type ListConnectorsRequest struct {
 
 func (x *ListConnectorsRequest) Reset() {
 	*x = ListConnectorsRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -607,7 +713,7 @@ func (x *ListConnectorsRequest) String() string {
 func (*ListConnectorsRequest) ProtoMessage() {}
 
 func (x *ListConnectorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -620,7 +726,7 @@ func (x *ListConnectorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConnectorsRequest.ProtoReflect.Descriptor instead.
 func (*ListConnectorsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{3}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{4}
 }
 
 type ListConnectorsResponse struct {
@@ -632,7 +738,7 @@ type ListConnectorsResponse struct {
 
 func (x *ListConnectorsResponse) Reset() {
 	*x = ListConnectorsResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +750,7 @@ func (x *ListConnectorsResponse) String() string {
 func (*ListConnectorsResponse) ProtoMessage() {}
 
 func (x *ListConnectorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +763,7 @@ func (x *ListConnectorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConnectorsResponse.ProtoReflect.Descriptor instead.
 func (*ListConnectorsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{4}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListConnectorsResponse) GetConnectors() []*ConnectorInfo {
@@ -687,15 +793,19 @@ type ConnectionInfo struct {
 	// is known once the scopes of the connection have been listed.
 	ScopeTitles map[string]string `protobuf:"bytes,20,rep,name=scope_titles,json=scopeTitles,proto3" json:"scope_titles,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The account or workspace that the connection has reached, if its product has tenants. The name may be empty.
-	TenantId      string `protobuf:"bytes,21,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
-	TenantName    string `protobuf:"bytes,22,opt,name=tenant_name,json=tenantName,proto3" json:"tenant_name,omitempty"`
+	TenantId   string `protobuf:"bytes,21,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	TenantName string `protobuf:"bytes,22,opt,name=tenant_name,json=tenantName,proto3" json:"tenant_name,omitempty"`
+	// True if the connector serves any product, so that users know the system by the connection's name.
+	Generic bool `protobuf:"varint,23,opt,name=generic,proto3" json:"generic,omitempty"`
+	// True if the address may be a secret.
+	SecretAddress bool `protobuf:"varint,24,opt,name=secret_address,json=secretAddress,proto3" json:"secret_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConnectionInfo) Reset() {
 	*x = ConnectionInfo{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +817,7 @@ func (x *ConnectionInfo) String() string {
 func (*ConnectionInfo) ProtoMessage() {}
 
 func (x *ConnectionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +830,7 @@ func (x *ConnectionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectionInfo.ProtoReflect.Descriptor instead.
 func (*ConnectionInfo) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{5}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ConnectionInfo) GetName() string {
@@ -807,6 +917,20 @@ func (x *ConnectionInfo) GetTenantName() string {
 	return ""
 }
 
+func (x *ConnectionInfo) GetGeneric() bool {
+	if x != nil {
+		return x.Generic
+	}
+	return false
+}
+
+func (x *ConnectionInfo) GetSecretAddress() bool {
+	if x != nil {
+		return x.SecretAddress
+	}
+	return false
+}
+
 type ListConnectionsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -815,7 +939,7 @@ type ListConnectionsRequest struct {
 
 func (x *ListConnectionsRequest) Reset() {
 	*x = ListConnectionsRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +951,7 @@ func (x *ListConnectionsRequest) String() string {
 func (*ListConnectionsRequest) ProtoMessage() {}
 
 func (x *ListConnectionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +964,7 @@ func (x *ListConnectionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConnectionsRequest.ProtoReflect.Descriptor instead.
 func (*ListConnectionsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{6}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{7}
 }
 
 type ListConnectionsResponse struct {
@@ -857,7 +981,7 @@ type ListConnectionsResponse struct {
 
 func (x *ListConnectionsResponse) Reset() {
 	*x = ListConnectionsResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +993,7 @@ func (x *ListConnectionsResponse) String() string {
 func (*ListConnectionsResponse) ProtoMessage() {}
 
 func (x *ListConnectionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +1006,7 @@ func (x *ListConnectionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConnectionsResponse.ProtoReflect.Descriptor instead.
 func (*ListConnectionsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{7}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListConnectionsResponse) GetConnections() []*ConnectionInfo {
@@ -936,7 +1060,7 @@ type SaveConnectionRequest struct {
 
 func (x *SaveConnectionRequest) Reset() {
 	*x = SaveConnectionRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -948,7 +1072,7 @@ func (x *SaveConnectionRequest) String() string {
 func (*SaveConnectionRequest) ProtoMessage() {}
 
 func (x *SaveConnectionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -961,7 +1085,7 @@ func (x *SaveConnectionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveConnectionRequest.ProtoReflect.Descriptor instead.
 func (*SaveConnectionRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{8}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SaveConnectionRequest) GetName() string {
@@ -1028,7 +1152,7 @@ type SaveConnectionResponse struct {
 
 func (x *SaveConnectionResponse) Reset() {
 	*x = SaveConnectionResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1164,7 @@ func (x *SaveConnectionResponse) String() string {
 func (*SaveConnectionResponse) ProtoMessage() {}
 
 func (x *SaveConnectionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1177,7 @@ func (x *SaveConnectionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveConnectionResponse.ProtoReflect.Descriptor instead.
 func (*SaveConnectionResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{9}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SaveConnectionResponse) GetProblems() []*Problem {
@@ -1086,7 +1210,7 @@ type TestConnectionRequest struct {
 
 func (x *TestConnectionRequest) Reset() {
 	*x = TestConnectionRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1222,7 @@ func (x *TestConnectionRequest) String() string {
 func (*TestConnectionRequest) ProtoMessage() {}
 
 func (x *TestConnectionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1235,7 @@ func (x *TestConnectionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestConnectionRequest.ProtoReflect.Descriptor instead.
 func (*TestConnectionRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{10}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TestConnectionRequest) GetName() string {
@@ -1130,7 +1254,7 @@ type TestConnectionResponse struct {
 
 func (x *TestConnectionResponse) Reset() {
 	*x = TestConnectionResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1266,7 @@ func (x *TestConnectionResponse) String() string {
 func (*TestConnectionResponse) ProtoMessage() {}
 
 func (x *TestConnectionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1279,7 @@ func (x *TestConnectionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestConnectionResponse.ProtoReflect.Descriptor instead.
 func (*TestConnectionResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{11}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TestConnectionResponse) GetTest() *Problem {
@@ -1176,7 +1300,7 @@ type RemoveConnectionRequest struct {
 
 func (x *RemoveConnectionRequest) Reset() {
 	*x = RemoveConnectionRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1312,7 @@ func (x *RemoveConnectionRequest) String() string {
 func (*RemoveConnectionRequest) ProtoMessage() {}
 
 func (x *RemoveConnectionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1325,7 @@ func (x *RemoveConnectionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveConnectionRequest.ProtoReflect.Descriptor instead.
 func (*RemoveConnectionRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveConnectionRequest) GetName() string {
@@ -1226,7 +1350,7 @@ type RemoveConnectionResponse struct {
 
 func (x *RemoveConnectionResponse) Reset() {
 	*x = RemoveConnectionResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1362,7 @@ func (x *RemoveConnectionResponse) String() string {
 func (*RemoveConnectionResponse) ProtoMessage() {}
 
 func (x *RemoveConnectionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1375,7 @@ func (x *RemoveConnectionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveConnectionResponse.ProtoReflect.Descriptor instead.
 func (*RemoveConnectionResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{14}
 }
 
 type BeginConnectionLoginRequest struct {
@@ -1265,7 +1389,7 @@ type BeginConnectionLoginRequest struct {
 
 func (x *BeginConnectionLoginRequest) Reset() {
 	*x = BeginConnectionLoginRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1401,7 @@ func (x *BeginConnectionLoginRequest) String() string {
 func (*BeginConnectionLoginRequest) ProtoMessage() {}
 
 func (x *BeginConnectionLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1414,7 @@ func (x *BeginConnectionLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginConnectionLoginRequest.ProtoReflect.Descriptor instead.
 func (*BeginConnectionLoginRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{14}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BeginConnectionLoginRequest) GetName() string {
@@ -1317,7 +1441,7 @@ type BeginConnectionLoginResponse struct {
 
 func (x *BeginConnectionLoginResponse) Reset() {
 	*x = BeginConnectionLoginResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1329,7 +1453,7 @@ func (x *BeginConnectionLoginResponse) String() string {
 func (*BeginConnectionLoginResponse) ProtoMessage() {}
 
 func (x *BeginConnectionLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1342,7 +1466,7 @@ func (x *BeginConnectionLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginConnectionLoginResponse.ProtoReflect.Descriptor instead.
 func (*BeginConnectionLoginResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BeginConnectionLoginResponse) GetUrl() string {
@@ -1362,7 +1486,7 @@ type FinishConnectionLoginRequest struct {
 
 func (x *FinishConnectionLoginRequest) Reset() {
 	*x = FinishConnectionLoginRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1498,7 @@ func (x *FinishConnectionLoginRequest) String() string {
 func (*FinishConnectionLoginRequest) ProtoMessage() {}
 
 func (x *FinishConnectionLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1511,7 @@ func (x *FinishConnectionLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishConnectionLoginRequest.ProtoReflect.Descriptor instead.
 func (*FinishConnectionLoginRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FinishConnectionLoginRequest) GetQuery() string {
@@ -1406,7 +1530,7 @@ type FinishConnectionLoginResponse struct {
 
 func (x *FinishConnectionLoginResponse) Reset() {
 	*x = FinishConnectionLoginResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1418,7 +1542,7 @@ func (x *FinishConnectionLoginResponse) String() string {
 func (*FinishConnectionLoginResponse) ProtoMessage() {}
 
 func (x *FinishConnectionLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1431,7 +1555,7 @@ func (x *FinishConnectionLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishConnectionLoginResponse.ProtoReflect.Descriptor instead.
 func (*FinishConnectionLoginResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{17}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FinishConnectionLoginResponse) GetName() string {
@@ -1450,7 +1574,7 @@ type ListScopesRequest struct {
 
 func (x *ListScopesRequest) Reset() {
 	*x = ListScopesRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1586,7 @@ func (x *ListScopesRequest) String() string {
 func (*ListScopesRequest) ProtoMessage() {}
 
 func (x *ListScopesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1599,7 @@ func (x *ListScopesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListScopesRequest.ProtoReflect.Descriptor instead.
 func (*ListScopesRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{18}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListScopesRequest) GetConnection() string {
@@ -1495,7 +1619,7 @@ type ListScopesResponse struct {
 
 func (x *ListScopesResponse) Reset() {
 	*x = ListScopesResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1631,7 @@ func (x *ListScopesResponse) String() string {
 func (*ListScopesResponse) ProtoMessage() {}
 
 func (x *ListScopesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1644,7 @@ func (x *ListScopesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListScopesResponse.ProtoReflect.Descriptor instead.
 func (*ListScopesResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListScopesResponse) GetScopes() []*ScopeChoice {
@@ -1540,7 +1664,7 @@ type ScopeChoice struct {
 
 func (x *ScopeChoice) Reset() {
 	*x = ScopeChoice{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1676,7 @@ func (x *ScopeChoice) String() string {
 func (*ScopeChoice) ProtoMessage() {}
 
 func (x *ScopeChoice) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1689,7 @@ func (x *ScopeChoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopeChoice.ProtoReflect.Descriptor instead.
 func (*ScopeChoice) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{20}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ScopeChoice) GetValue() string {
@@ -1594,7 +1718,7 @@ type ListColumnsRequest struct {
 
 func (x *ListColumnsRequest) Reset() {
 	*x = ListColumnsRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1730,7 @@ func (x *ListColumnsRequest) String() string {
 func (*ListColumnsRequest) ProtoMessage() {}
 
 func (x *ListColumnsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1743,7 @@ func (x *ListColumnsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListColumnsRequest.ProtoReflect.Descriptor instead.
 func (*ListColumnsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{21}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListColumnsRequest) GetConnection() string {
@@ -1647,7 +1771,7 @@ type ListColumnsResponse struct {
 
 func (x *ListColumnsResponse) Reset() {
 	*x = ListColumnsResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +1783,7 @@ func (x *ListColumnsResponse) String() string {
 func (*ListColumnsResponse) ProtoMessage() {}
 
 func (x *ListColumnsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +1796,7 @@ func (x *ListColumnsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListColumnsResponse.ProtoReflect.Descriptor instead.
 func (*ListColumnsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListColumnsResponse) GetProblems() []*Problem {
@@ -1702,7 +1826,7 @@ type SourceColumn struct {
 
 func (x *SourceColumn) Reset() {
 	*x = SourceColumn{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1714,7 +1838,7 @@ func (x *SourceColumn) String() string {
 func (*SourceColumn) ProtoMessage() {}
 
 func (x *SourceColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1727,7 +1851,7 @@ func (x *SourceColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceColumn.ProtoReflect.Descriptor instead.
 func (*SourceColumn) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SourceColumn) GetName() string {
@@ -1781,7 +1905,7 @@ type SetupSide struct {
 
 func (x *SetupSide) Reset() {
 	*x = SetupSide{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1793,7 +1917,7 @@ func (x *SetupSide) String() string {
 func (*SetupSide) ProtoMessage() {}
 
 func (x *SetupSide) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1806,7 +1930,7 @@ func (x *SetupSide) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupSide.ProtoReflect.Descriptor instead.
 func (*SetupSide) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SetupSide) GetConnection() string {
@@ -1934,6 +2058,21 @@ type SyncChange struct {
 	// They make Propose set Proposal.previews and Proposal.plans.
 	Sample bool `protobuf:"varint,17,opt,name=sample,proto3" json:"sample,omitempty"`
 	Plan   bool `protobuf:"varint,18,opt,name=plan,proto3" json:"plan,omitempty"`
+	// With pact: makes a draft a sync that waits for its start, as start does too. Only such a sync can link records.
+	Register bool `protobuf:"varint,60,opt,name=register,proto3" json:"register,omitempty"`
+	// What to do with the records that exist already: "copy", "later" or "match". It is only stored with the setup's choices, for
+	// the form that starts it. It may also come with pact alone, or with register.
+	ExistingAnswer string `protobuf:"bytes,61,opt,name=existing_answer,json=existingAnswer,proto3" json:"existing_answer,omitempty"`
+	// Keep the terms at this agent until the start. Such a draft takes no name at the hub, and leaves no trace when it is removed.
+	Draft bool `protobuf:"varint,62,opt,name=draft,proto3" json:"draft,omitempty"`
+	// A draft that the new one replaces. The edits of its fields and rules are kept, as far as they fit.
+	Replaces string `protobuf:"bytes,63,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	// A sync of this agent whose terms and rules the new one starts from, in place of exported. A system of another product
+	// gets the rules of its template.
+	Like string `protobuf:"bytes,64,opt,name=like,proto3" json:"like,omitempty"`
+	// What the user wants to get done, and whether the user has named the sides in the other order. Both are only stored.
+	Job      string `protobuf:"bytes,65,opt,name=job,proto3" json:"job,omitempty"`
+	Reversed bool   `protobuf:"varint,66,opt,name=reversed,proto3" json:"reversed,omitempty"`
 	// The built-in pact. If it is empty, the pact has the fields of the first side. With a CRM as the first side and a
 	// database as the second, each of the CRM's objects then becomes a table; see ConnectorInfo.default_tables.
 	Builtin string `protobuf:"bytes,4,opt,name=builtin,proto3" json:"builtin,omitempty"`
@@ -1964,7 +2103,7 @@ type SyncChange struct {
 
 func (x *SyncChange) Reset() {
 	*x = SyncChange{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1976,7 +2115,7 @@ func (x *SyncChange) String() string {
 func (*SyncChange) ProtoMessage() {}
 
 func (x *SyncChange) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1989,7 +2128,7 @@ func (x *SyncChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncChange.ProtoReflect.Descriptor instead.
 func (*SyncChange) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{25}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SyncChange) GetSides() []*SetupSide {
@@ -2104,6 +2243,55 @@ func (x *SyncChange) GetPlan() bool {
 	return false
 }
 
+func (x *SyncChange) GetRegister() bool {
+	if x != nil {
+		return x.Register
+	}
+	return false
+}
+
+func (x *SyncChange) GetExistingAnswer() string {
+	if x != nil {
+		return x.ExistingAnswer
+	}
+	return ""
+}
+
+func (x *SyncChange) GetDraft() bool {
+	if x != nil {
+		return x.Draft
+	}
+	return false
+}
+
+func (x *SyncChange) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
+}
+
+func (x *SyncChange) GetLike() string {
+	if x != nil {
+		return x.Like
+	}
+	return ""
+}
+
+func (x *SyncChange) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *SyncChange) GetReversed() bool {
+	if x != nil {
+		return x.Reversed
+	}
+	return false
+}
+
 func (x *SyncChange) GetBuiltin() string {
 	if x != nil {
 		return x.Builtin
@@ -2191,7 +2379,7 @@ type BindingEdit struct {
 
 func (x *BindingEdit) Reset() {
 	*x = BindingEdit{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2203,7 +2391,7 @@ func (x *BindingEdit) String() string {
 func (*BindingEdit) ProtoMessage() {}
 
 func (x *BindingEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2216,7 +2404,7 @@ func (x *BindingEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingEdit.ProtoReflect.Descriptor instead.
 func (*BindingEdit) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BindingEdit) GetSystem() string {
@@ -2265,7 +2453,7 @@ type FieldEdit struct {
 
 func (x *FieldEdit) Reset() {
 	*x = FieldEdit{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2465,7 @@ func (x *FieldEdit) String() string {
 func (*FieldEdit) ProtoMessage() {}
 
 func (x *FieldEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2478,7 @@ func (x *FieldEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldEdit.ProtoReflect.Descriptor instead.
 func (*FieldEdit) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{27}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FieldEdit) GetKind() FieldEdit_Kind {
@@ -2349,7 +2537,7 @@ type Follow struct {
 
 func (x *Follow) Reset() {
 	*x = Follow{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +2549,7 @@ func (x *Follow) String() string {
 func (*Follow) ProtoMessage() {}
 
 func (x *Follow) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +2562,7 @@ func (x *Follow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Follow.ProtoReflect.Descriptor instead.
 func (*Follow) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Follow) GetShare() []string {
@@ -2413,7 +2601,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2425,7 +2613,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2438,7 +2626,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{29}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Start) GetExisting() bool {
@@ -2499,13 +2687,16 @@ type Proposal struct {
 	Load *LoadEstimate `protobuf:"bytes,41,opt,name=load,proto3" json:"load,omitempty"`
 	// For new sides: changes will pass through one of them to or from another sync. A note has the details.
 	PassesThrough bool `protobuf:"varint,42,opt,name=passes_through,json=passesThrough,proto3" json:"passes_through,omitempty"`
+	// While systems of the sync wait for their start: the change that has added them, and its notes.
+	Choices       *SyncChange `protobuf:"bytes,50,opt,name=choices,proto3" json:"choices,omitempty"`
+	SetupNotes    []string    `protobuf:"bytes,51,rep,name=setup_notes,json=setupNotes,proto3" json:"setup_notes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +2708,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +2721,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{30}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Proposal) GetProblems() []*Problem {
@@ -2680,6 +2871,20 @@ func (x *Proposal) GetPassesThrough() bool {
 	return false
 }
 
+func (x *Proposal) GetChoices() *SyncChange {
+	if x != nil {
+		return x.Choices
+	}
+	return nil
+}
+
+func (x *Proposal) GetSetupNotes() []string {
+	if x != nil {
+		return x.SetupNotes
+	}
+	return nil
+}
+
 // LoadEstimate is what the first load of a sync's tables will take.
 type LoadEstimate struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -2698,7 +2903,7 @@ type LoadEstimate struct {
 
 func (x *LoadEstimate) Reset() {
 	*x = LoadEstimate{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2710,7 +2915,7 @@ func (x *LoadEstimate) String() string {
 func (*LoadEstimate) ProtoMessage() {}
 
 func (x *LoadEstimate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2723,7 +2928,7 @@ func (x *LoadEstimate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadEstimate.ProtoReflect.Descriptor instead.
 func (*LoadEstimate) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LoadEstimate) GetRows() uint64 {
@@ -2777,7 +2982,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2789,7 +2994,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2802,7 +3007,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{32}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ProposeRequest) GetChange() *SyncChange {
@@ -2821,7 +3026,7 @@ type ProposeResponse struct {
 
 func (x *ProposeResponse) Reset() {
 	*x = ProposeResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2833,7 +3038,7 @@ func (x *ProposeResponse) String() string {
 func (*ProposeResponse) ProtoMessage() {}
 
 func (x *ProposeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2846,7 +3051,7 @@ func (x *ProposeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeResponse.ProtoReflect.Descriptor instead.
 func (*ProposeResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{33}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ProposeResponse) GetProposal() *Proposal {
@@ -2865,7 +3070,7 @@ type ApplyRequest struct {
 
 func (x *ApplyRequest) Reset() {
 	*x = ApplyRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2877,7 +3082,7 @@ func (x *ApplyRequest) String() string {
 func (*ApplyRequest) ProtoMessage() {}
 
 func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2890,7 +3095,7 @@ func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{34}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ApplyRequest) GetChange() *SyncChange {
@@ -2909,7 +3114,7 @@ type ApplyResponse struct {
 
 func (x *ApplyResponse) Reset() {
 	*x = ApplyResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2921,7 +3126,7 @@ func (x *ApplyResponse) String() string {
 func (*ApplyResponse) ProtoMessage() {}
 
 func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2934,7 +3139,7 @@ func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{35}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ApplyResponse) GetProposal() *Proposal {
@@ -2957,7 +3162,7 @@ type SyncExport struct {
 
 func (x *SyncExport) Reset() {
 	*x = SyncExport{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2969,7 +3174,7 @@ func (x *SyncExport) String() string {
 func (*SyncExport) ProtoMessage() {}
 
 func (x *SyncExport) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2982,7 +3187,7 @@ func (x *SyncExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncExport.ProtoReflect.Descriptor instead.
 func (*SyncExport) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{36}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SyncExport) GetSite() string {
@@ -3015,7 +3220,7 @@ type ExportSyncRequest struct {
 
 func (x *ExportSyncRequest) Reset() {
 	*x = ExportSyncRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3232,7 @@ func (x *ExportSyncRequest) String() string {
 func (*ExportSyncRequest) ProtoMessage() {}
 
 func (x *ExportSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3245,7 @@ func (x *ExportSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSyncRequest.ProtoReflect.Descriptor instead.
 func (*ExportSyncRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{37}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ExportSyncRequest) GetPact() string {
@@ -3059,7 +3264,7 @@ type ExportSyncResponse struct {
 
 func (x *ExportSyncResponse) Reset() {
 	*x = ExportSyncResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3071,7 +3276,7 @@ func (x *ExportSyncResponse) String() string {
 func (*ExportSyncResponse) ProtoMessage() {}
 
 func (x *ExportSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3084,7 +3289,7 @@ func (x *ExportSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSyncResponse.ProtoReflect.Descriptor instead.
 func (*ExportSyncResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{38}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExportSyncResponse) GetExported() *SyncExport {
@@ -3108,7 +3313,7 @@ type Preparation struct {
 
 func (x *Preparation) Reset() {
 	*x = Preparation{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3120,7 +3325,7 @@ func (x *Preparation) String() string {
 func (*Preparation) ProtoMessage() {}
 
 func (x *Preparation) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3133,7 +3338,7 @@ func (x *Preparation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preparation.ProtoReflect.Descriptor instead.
 func (*Preparation) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{39}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Preparation) GetConnection() string {
@@ -3199,7 +3404,7 @@ type SetupPreview struct {
 
 func (x *SetupPreview) Reset() {
 	*x = SetupPreview{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3211,7 +3416,7 @@ func (x *SetupPreview) String() string {
 func (*SetupPreview) ProtoMessage() {}
 
 func (x *SetupPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3224,7 +3429,7 @@ func (x *SetupPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupPreview.ProtoReflect.Descriptor instead.
 func (*SetupPreview) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{40}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SetupPreview) GetSystem() string {
@@ -3381,14 +3586,16 @@ type RecordCount struct {
 	// True if a record is shared only when a person asks for that.
 	Manual bool `protobuf:"varint,9,opt,name=manual,proto3" json:"manual,omitempty"`
 	// True if the sync's other system does not take this type of record.
-	Unwanted      bool `protobuf:"varint,10,opt,name=unwanted,proto3" json:"unwanted,omitempty"`
+	Unwanted bool `protobuf:"varint,10,opt,name=unwanted,proto3" json:"unwanted,omitempty"`
+	// The word that must follow /escalate, because the sync is with a customer or is one of several. It may be empty.
+	Addressee     string `protobuf:"bytes,11,opt,name=addressee,proto3" json:"addressee,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecordCount) Reset() {
 	*x = RecordCount{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3400,7 +3607,7 @@ func (x *RecordCount) String() string {
 func (*RecordCount) ProtoMessage() {}
 
 func (x *RecordCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3413,7 +3620,7 @@ func (x *RecordCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCount.ProtoReflect.Descriptor instead.
 func (*RecordCount) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{41}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RecordCount) GetNoun() string {
@@ -3486,6 +3693,13 @@ func (x *RecordCount) GetUnwanted() bool {
 	return false
 }
 
+func (x *RecordCount) GetAddressee() string {
+	if x != nil {
+		return x.Addressee
+	}
+	return ""
+}
+
 type CheckSetupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pact  string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
@@ -3501,7 +3715,7 @@ type CheckSetupRequest struct {
 
 func (x *CheckSetupRequest) Reset() {
 	*x = CheckSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3513,7 +3727,7 @@ func (x *CheckSetupRequest) String() string {
 func (*CheckSetupRequest) ProtoMessage() {}
 
 func (x *CheckSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3526,7 +3740,7 @@ func (x *CheckSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckSetupRequest.ProtoReflect.Descriptor instead.
 func (*CheckSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{42}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CheckSetupRequest) GetPact() string {
@@ -3568,7 +3782,7 @@ type CheckSetupResponse struct {
 
 func (x *CheckSetupResponse) Reset() {
 	*x = CheckSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[43]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3580,7 +3794,7 @@ func (x *CheckSetupResponse) String() string {
 func (*CheckSetupResponse) ProtoMessage() {}
 
 func (x *CheckSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[43]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3593,7 +3807,7 @@ func (x *CheckSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckSetupResponse.ProtoReflect.Descriptor instead.
 func (*CheckSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{43}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CheckSetupResponse) GetChecks() []*Problem {
@@ -3618,7 +3832,7 @@ type GetSetupProgressRequest struct {
 
 func (x *GetSetupProgressRequest) Reset() {
 	*x = GetSetupProgressRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[44]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3630,7 +3844,7 @@ func (x *GetSetupProgressRequest) String() string {
 func (*GetSetupProgressRequest) ProtoMessage() {}
 
 func (x *GetSetupProgressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[44]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3643,7 +3857,7 @@ func (x *GetSetupProgressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSetupProgressRequest.ProtoReflect.Descriptor instead.
 func (*GetSetupProgressRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{44}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{45}
 }
 
 type GetSetupProgressResponse struct {
@@ -3656,7 +3870,7 @@ type GetSetupProgressResponse struct {
 
 func (x *GetSetupProgressResponse) Reset() {
 	*x = GetSetupProgressResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[45]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3882,7 @@ func (x *GetSetupProgressResponse) String() string {
 func (*GetSetupProgressResponse) ProtoMessage() {}
 
 func (x *GetSetupProgressResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[45]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3895,7 @@ func (x *GetSetupProgressResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSetupProgressResponse.ProtoReflect.Descriptor instead.
 func (*GetSetupProgressResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{45}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetSetupProgressResponse) GetStep() string {
@@ -3703,7 +3917,7 @@ type FieldEdit_Choice struct {
 
 func (x *FieldEdit_Choice) Reset() {
 	*x = FieldEdit_Choice{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[51]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3715,7 +3929,7 @@ func (x *FieldEdit_Choice) String() string {
 func (*FieldEdit_Choice) ProtoMessage() {}
 
 func (x *FieldEdit_Choice) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[51]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3728,7 +3942,7 @@ func (x *FieldEdit_Choice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldEdit_Choice.ProtoReflect.Descriptor instead.
 func (*FieldEdit_Choice) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{27, 0}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28, 0}
 }
 
 func (x *FieldEdit_Choice) GetSystem() string {
@@ -3758,7 +3972,7 @@ type Proposal_Text struct {
 
 func (x *Proposal_Text) Reset() {
 	*x = Proposal_Text{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[53]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3770,7 +3984,7 @@ func (x *Proposal_Text) String() string {
 func (*Proposal_Text) ProtoMessage() {}
 
 func (x *Proposal_Text) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[53]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3783,7 +3997,7 @@ func (x *Proposal_Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal_Text.ProtoReflect.Descriptor instead.
 func (*Proposal_Text) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{30, 0}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31, 0}
 }
 
 func (x *Proposal_Text) GetName() string {
@@ -3820,7 +4034,7 @@ type SyncExport_Side struct {
 
 func (x *SyncExport_Side) Reset() {
 	*x = SyncExport_Side{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[55]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3832,7 +4046,7 @@ func (x *SyncExport_Side) String() string {
 func (*SyncExport_Side) ProtoMessage() {}
 
 func (x *SyncExport_Side) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[55]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3845,7 +4059,7 @@ func (x *SyncExport_Side) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncExport_Side.ProtoReflect.Descriptor instead.
 func (*SyncExport_Side) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{36, 0}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *SyncExport_Side) GetConnector() string {
@@ -3888,7 +4102,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\bsettings\x18\x03 \x03(\v2\".entente.admin.v1.ConnectorSettingR\bsettings\x12!\n" +
 	"\fsecret_label\x18\x04 \x01(\tR\vsecretLabel\x12\"\n" +
 	"\rsecret_is_key\x18\x05 \x01(\bR\vsecretIsKey\x12\x14\n" +
-	"\x05login\x18\x06 \x01(\bR\x05login\"\x89\x05\n" +
+	"\x05login\x18\x06 \x01(\bR\x05login\"\xfc\x05\n" +
 	"\rConnectorInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x18\n" +
@@ -3911,12 +4125,22 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"file_hosts\x18\x11 \x03(\tR\tfileHosts\x12\x1d\n" +
 	"\n" +
 	"write_only\x18\x12 \x01(\bR\twriteOnly\x12%\n" +
-	"\x0edefault_tables\x18\x1e \x03(\tR\rdefaultTables\"\x17\n" +
+	"\x0edefault_tables\x18\x1e \x03(\tR\rdefaultTables\x12\x1f\n" +
+	"\vusual_scope\x18\x1f \x01(\tR\n" +
+	"usualScope\x12$\n" +
+	"\x0eall_files_help\x18  \x01(\tR\fallFilesHelp\x12*\n" +
+	"\x04logo\x18! \x01(\v2\x16.entente.admin.v1.LogoR\x04logo\"r\n" +
+	"\x04Logo\x12\x14\n" +
+	"\x05color\x18\x01 \x01(\tR\x05color\x12\x18\n" +
+	"\aletters\x18\x02 \x01(\tR\aletters\x12\x12\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\x12\x12\n" +
+	"\x04icon\x18\x04 \x01(\tR\x04icon\x12\x12\n" +
+	"\x04wide\x18\x05 \x01(\bR\x04wide\"\x17\n" +
 	"\x15ListConnectorsRequest\"Y\n" +
 	"\x16ListConnectorsResponse\x12?\n" +
 	"\n" +
 	"connectors\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConnectorInfoR\n" +
-	"connectors\"\xc7\x04\n" +
+	"connectors\"\x88\x05\n" +
 	"\x0eConnectionInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tconnector\x18\x02 \x01(\tR\tconnector\x12\x14\n" +
@@ -3932,7 +4156,9 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\fscope_titles\x18\x14 \x03(\v21.entente.admin.v1.ConnectionInfo.ScopeTitlesEntryR\vscopeTitles\x12\x1b\n" +
 	"\ttenant_id\x18\x15 \x01(\tR\btenantId\x12\x1f\n" +
 	"\vtenant_name\x18\x16 \x01(\tR\n" +
-	"tenantName\x1a;\n" +
+	"tenantName\x12\x18\n" +
+	"\ageneric\x18\x17 \x01(\bR\ageneric\x12%\n" +
+	"\x0esecret_address\x18\x18 \x01(\bR\rsecretAddress\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a>\n" +
@@ -4023,7 +4249,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x96\t\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xcf\n" +
+	"\n" +
 	"\n" +
 	"SyncChange\x121\n" +
 	"\x05sides\x18\x01 \x03(\v2\x1b.entente.admin.v1.SetupSideR\x05sides\x12\x12\n" +
@@ -4044,7 +4271,14 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x06reason\x18\x0f \x01(\tR\x06reason\x12\x1c\n" +
 	"\tconfirmed\x18\x10 \x01(\tR\tconfirmed\x12\x16\n" +
 	"\x06sample\x18\x11 \x01(\bR\x06sample\x12\x12\n" +
-	"\x04plan\x18\x12 \x01(\bR\x04plan\x12\x18\n" +
+	"\x04plan\x18\x12 \x01(\bR\x04plan\x12\x1a\n" +
+	"\bregister\x18< \x01(\bR\bregister\x12'\n" +
+	"\x0fexisting_answer\x18= \x01(\tR\x0eexistingAnswer\x12\x14\n" +
+	"\x05draft\x18> \x01(\bR\x05draft\x12\x1a\n" +
+	"\breplaces\x18? \x01(\tR\breplaces\x12\x12\n" +
+	"\x04like\x18@ \x01(\tR\x04like\x12\x10\n" +
+	"\x03job\x18A \x01(\tR\x03job\x12\x1a\n" +
+	"\breversed\x18B \x01(\bR\breversed\x12\x18\n" +
 	"\abuiltin\x18\x04 \x01(\tR\abuiltin\x12\x18\n" +
 	"\apartner\x18\x05 \x01(\tR\apartner\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x1a\n" +
@@ -4099,7 +4333,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"?\n" +
 	"\x05Start\x12\x1a\n" +
 	"\bexisting\x18\x01 \x01(\bR\bexisting\x12\x1a\n" +
-	"\bdistinct\x18\x02 \x01(\bR\bdistinct\"\x8a\b\n" +
+	"\bdistinct\x18\x02 \x01(\bR\bdistinct\"\xe3\b\n" +
 	"\bProposal\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x12A\n" +
 	"\fpreparations\x18\x02 \x03(\v2\x1d.entente.admin.v1.PreparationR\fpreparations\x12\x12\n" +
@@ -4126,7 +4360,10 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x10all_files_offers\x18\x1f \x03(\v2..entente.admin.v1.Proposal.AllFilesOffersEntryR\x0eallFilesOffers\x12+\n" +
 	"\x11possible_counters\x18( \x03(\tR\x10possibleCounters\x122\n" +
 	"\x04load\x18) \x01(\v2\x1e.entente.admin.v1.LoadEstimateR\x04load\x12%\n" +
-	"\x0epasses_through\x18* \x01(\bR\rpassesThrough\x1aH\n" +
+	"\x0epasses_through\x18* \x01(\bR\rpassesThrough\x126\n" +
+	"\achoices\x182 \x01(\v2\x1c.entente.admin.v1.SyncChangeR\achoices\x12\x1f\n" +
+	"\vsetup_notes\x183 \x03(\tR\n" +
+	"setupNotes\x1aH\n" +
 	"\x04Text\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\tR\x06before\x12\x14\n" +
@@ -4198,7 +4435,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"unmeasured\x18, \x01(\tR\n" +
 	"unmeasured\x123\n" +
-	"\x05count\x18- \x01(\v2\x1d.entente.admin.v1.RecordCountR\x05count\"\x8b\x02\n" +
+	"\x05count\x18- \x01(\v2\x1d.entente.admin.v1.RecordCountR\x05count\"\xa9\x02\n" +
 	"\vRecordCount\x12\x12\n" +
 	"\x04noun\x18\x01 \x01(\tR\x04noun\x12\x14\n" +
 	"\x05place\x18\x02 \x01(\tR\x05place\x12\x14\n" +
@@ -4212,7 +4449,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\tcondition\x18\b \x01(\tR\tcondition\x12\x16\n" +
 	"\x06manual\x18\t \x01(\bR\x06manual\x12\x1a\n" +
 	"\bunwanted\x18\n" +
-	" \x01(\bR\bunwanted\"o\n" +
+	" \x01(\bR\bunwanted\x12\x1c\n" +
+	"\taddressee\x18\v \x01(\tR\taddressee\"o\n" +
 	"\x11CheckSetupRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x14\n" +
 	"\x05trial\x18\x02 \x01(\bR\x05trial\x12\x16\n" +
@@ -4257,7 +4495,7 @@ func file_entente_admin_v1_agent_setup_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(SyncChange_Prepare)(0),               // 0: entente.admin.v1.SyncChange.Prepare
 	(SyncChange_Remove)(0),                // 1: entente.admin.v1.SyncChange.Remove
@@ -4265,155 +4503,158 @@ var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(*ConnectorSetting)(nil),              // 3: entente.admin.v1.ConnectorSetting
 	(*ConnectorAuth)(nil),                 // 4: entente.admin.v1.ConnectorAuth
 	(*ConnectorInfo)(nil),                 // 5: entente.admin.v1.ConnectorInfo
-	(*ListConnectorsRequest)(nil),         // 6: entente.admin.v1.ListConnectorsRequest
-	(*ListConnectorsResponse)(nil),        // 7: entente.admin.v1.ListConnectorsResponse
-	(*ConnectionInfo)(nil),                // 8: entente.admin.v1.ConnectionInfo
-	(*ListConnectionsRequest)(nil),        // 9: entente.admin.v1.ListConnectionsRequest
-	(*ListConnectionsResponse)(nil),       // 10: entente.admin.v1.ListConnectionsResponse
-	(*SaveConnectionRequest)(nil),         // 11: entente.admin.v1.SaveConnectionRequest
-	(*SaveConnectionResponse)(nil),        // 12: entente.admin.v1.SaveConnectionResponse
-	(*TestConnectionRequest)(nil),         // 13: entente.admin.v1.TestConnectionRequest
-	(*TestConnectionResponse)(nil),        // 14: entente.admin.v1.TestConnectionResponse
-	(*RemoveConnectionRequest)(nil),       // 15: entente.admin.v1.RemoveConnectionRequest
-	(*RemoveConnectionResponse)(nil),      // 16: entente.admin.v1.RemoveConnectionResponse
-	(*BeginConnectionLoginRequest)(nil),   // 17: entente.admin.v1.BeginConnectionLoginRequest
-	(*BeginConnectionLoginResponse)(nil),  // 18: entente.admin.v1.BeginConnectionLoginResponse
-	(*FinishConnectionLoginRequest)(nil),  // 19: entente.admin.v1.FinishConnectionLoginRequest
-	(*FinishConnectionLoginResponse)(nil), // 20: entente.admin.v1.FinishConnectionLoginResponse
-	(*ListScopesRequest)(nil),             // 21: entente.admin.v1.ListScopesRequest
-	(*ListScopesResponse)(nil),            // 22: entente.admin.v1.ListScopesResponse
-	(*ScopeChoice)(nil),                   // 23: entente.admin.v1.ScopeChoice
-	(*ListColumnsRequest)(nil),            // 24: entente.admin.v1.ListColumnsRequest
-	(*ListColumnsResponse)(nil),           // 25: entente.admin.v1.ListColumnsResponse
-	(*SourceColumn)(nil),                  // 26: entente.admin.v1.SourceColumn
-	(*SetupSide)(nil),                     // 27: entente.admin.v1.SetupSide
-	(*SyncChange)(nil),                    // 28: entente.admin.v1.SyncChange
-	(*BindingEdit)(nil),                   // 29: entente.admin.v1.BindingEdit
-	(*FieldEdit)(nil),                     // 30: entente.admin.v1.FieldEdit
-	(*Follow)(nil),                        // 31: entente.admin.v1.Follow
-	(*Start)(nil),                         // 32: entente.admin.v1.Start
-	(*Proposal)(nil),                      // 33: entente.admin.v1.Proposal
-	(*LoadEstimate)(nil),                  // 34: entente.admin.v1.LoadEstimate
-	(*ProposeRequest)(nil),                // 35: entente.admin.v1.ProposeRequest
-	(*ProposeResponse)(nil),               // 36: entente.admin.v1.ProposeResponse
-	(*ApplyRequest)(nil),                  // 37: entente.admin.v1.ApplyRequest
-	(*ApplyResponse)(nil),                 // 38: entente.admin.v1.ApplyResponse
-	(*SyncExport)(nil),                    // 39: entente.admin.v1.SyncExport
-	(*ExportSyncRequest)(nil),             // 40: entente.admin.v1.ExportSyncRequest
-	(*ExportSyncResponse)(nil),            // 41: entente.admin.v1.ExportSyncResponse
-	(*Preparation)(nil),                   // 42: entente.admin.v1.Preparation
-	(*SetupPreview)(nil),                  // 43: entente.admin.v1.SetupPreview
-	(*RecordCount)(nil),                   // 44: entente.admin.v1.RecordCount
-	(*CheckSetupRequest)(nil),             // 45: entente.admin.v1.CheckSetupRequest
-	(*CheckSetupResponse)(nil),            // 46: entente.admin.v1.CheckSetupResponse
-	(*GetSetupProgressRequest)(nil),       // 47: entente.admin.v1.GetSetupProgressRequest
-	(*GetSetupProgressResponse)(nil),      // 48: entente.admin.v1.GetSetupProgressResponse
-	nil,                                   // 49: entente.admin.v1.ConnectionInfo.SettingsEntry
-	nil,                                   // 50: entente.admin.v1.ConnectionInfo.ScopeTitlesEntry
-	nil,                                   // 51: entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	nil,                                   // 52: entente.admin.v1.ListColumnsRequest.ScopeEntry
-	nil,                                   // 53: entente.admin.v1.SetupSide.ScopeEntry
-	(*FieldEdit_Choice)(nil),              // 54: entente.admin.v1.FieldEdit.Choice
-	nil,                                   // 55: entente.admin.v1.Follow.RenamesEntry
-	(*Proposal_Text)(nil),                 // 56: entente.admin.v1.Proposal.Text
-	nil,                                   // 57: entente.admin.v1.Proposal.AllFilesOffersEntry
-	(*SyncExport_Side)(nil),               // 58: entente.admin.v1.SyncExport.Side
-	nil,                                   // 59: entente.admin.v1.SyncExport.Side.LabelsEntry
-	(*Problem)(nil),                       // 60: entente.admin.v1.Problem
-	(*PactInvitation)(nil),                // 61: entente.admin.v1.PactInvitation
-	(*DraftEdit)(nil),                     // 62: entente.admin.v1.DraftEdit
-	(*Scan)(nil),                          // 63: entente.admin.v1.Scan
-	(*durationpb.Duration)(nil),           // 64: google.protobuf.Duration
-	(*RecordPreview)(nil),                 // 65: entente.admin.v1.RecordPreview
-	(*PreviewCopyRequest)(nil),            // 66: entente.admin.v1.PreviewCopyRequest
-	(*PreviewCopyResponse)(nil),           // 67: entente.admin.v1.PreviewCopyResponse
+	(*Logo)(nil),                          // 6: entente.admin.v1.Logo
+	(*ListConnectorsRequest)(nil),         // 7: entente.admin.v1.ListConnectorsRequest
+	(*ListConnectorsResponse)(nil),        // 8: entente.admin.v1.ListConnectorsResponse
+	(*ConnectionInfo)(nil),                // 9: entente.admin.v1.ConnectionInfo
+	(*ListConnectionsRequest)(nil),        // 10: entente.admin.v1.ListConnectionsRequest
+	(*ListConnectionsResponse)(nil),       // 11: entente.admin.v1.ListConnectionsResponse
+	(*SaveConnectionRequest)(nil),         // 12: entente.admin.v1.SaveConnectionRequest
+	(*SaveConnectionResponse)(nil),        // 13: entente.admin.v1.SaveConnectionResponse
+	(*TestConnectionRequest)(nil),         // 14: entente.admin.v1.TestConnectionRequest
+	(*TestConnectionResponse)(nil),        // 15: entente.admin.v1.TestConnectionResponse
+	(*RemoveConnectionRequest)(nil),       // 16: entente.admin.v1.RemoveConnectionRequest
+	(*RemoveConnectionResponse)(nil),      // 17: entente.admin.v1.RemoveConnectionResponse
+	(*BeginConnectionLoginRequest)(nil),   // 18: entente.admin.v1.BeginConnectionLoginRequest
+	(*BeginConnectionLoginResponse)(nil),  // 19: entente.admin.v1.BeginConnectionLoginResponse
+	(*FinishConnectionLoginRequest)(nil),  // 20: entente.admin.v1.FinishConnectionLoginRequest
+	(*FinishConnectionLoginResponse)(nil), // 21: entente.admin.v1.FinishConnectionLoginResponse
+	(*ListScopesRequest)(nil),             // 22: entente.admin.v1.ListScopesRequest
+	(*ListScopesResponse)(nil),            // 23: entente.admin.v1.ListScopesResponse
+	(*ScopeChoice)(nil),                   // 24: entente.admin.v1.ScopeChoice
+	(*ListColumnsRequest)(nil),            // 25: entente.admin.v1.ListColumnsRequest
+	(*ListColumnsResponse)(nil),           // 26: entente.admin.v1.ListColumnsResponse
+	(*SourceColumn)(nil),                  // 27: entente.admin.v1.SourceColumn
+	(*SetupSide)(nil),                     // 28: entente.admin.v1.SetupSide
+	(*SyncChange)(nil),                    // 29: entente.admin.v1.SyncChange
+	(*BindingEdit)(nil),                   // 30: entente.admin.v1.BindingEdit
+	(*FieldEdit)(nil),                     // 31: entente.admin.v1.FieldEdit
+	(*Follow)(nil),                        // 32: entente.admin.v1.Follow
+	(*Start)(nil),                         // 33: entente.admin.v1.Start
+	(*Proposal)(nil),                      // 34: entente.admin.v1.Proposal
+	(*LoadEstimate)(nil),                  // 35: entente.admin.v1.LoadEstimate
+	(*ProposeRequest)(nil),                // 36: entente.admin.v1.ProposeRequest
+	(*ProposeResponse)(nil),               // 37: entente.admin.v1.ProposeResponse
+	(*ApplyRequest)(nil),                  // 38: entente.admin.v1.ApplyRequest
+	(*ApplyResponse)(nil),                 // 39: entente.admin.v1.ApplyResponse
+	(*SyncExport)(nil),                    // 40: entente.admin.v1.SyncExport
+	(*ExportSyncRequest)(nil),             // 41: entente.admin.v1.ExportSyncRequest
+	(*ExportSyncResponse)(nil),            // 42: entente.admin.v1.ExportSyncResponse
+	(*Preparation)(nil),                   // 43: entente.admin.v1.Preparation
+	(*SetupPreview)(nil),                  // 44: entente.admin.v1.SetupPreview
+	(*RecordCount)(nil),                   // 45: entente.admin.v1.RecordCount
+	(*CheckSetupRequest)(nil),             // 46: entente.admin.v1.CheckSetupRequest
+	(*CheckSetupResponse)(nil),            // 47: entente.admin.v1.CheckSetupResponse
+	(*GetSetupProgressRequest)(nil),       // 48: entente.admin.v1.GetSetupProgressRequest
+	(*GetSetupProgressResponse)(nil),      // 49: entente.admin.v1.GetSetupProgressResponse
+	nil,                                   // 50: entente.admin.v1.ConnectionInfo.SettingsEntry
+	nil,                                   // 51: entente.admin.v1.ConnectionInfo.ScopeTitlesEntry
+	nil,                                   // 52: entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	nil,                                   // 53: entente.admin.v1.ListColumnsRequest.ScopeEntry
+	nil,                                   // 54: entente.admin.v1.SetupSide.ScopeEntry
+	(*FieldEdit_Choice)(nil),              // 55: entente.admin.v1.FieldEdit.Choice
+	nil,                                   // 56: entente.admin.v1.Follow.RenamesEntry
+	(*Proposal_Text)(nil),                 // 57: entente.admin.v1.Proposal.Text
+	nil,                                   // 58: entente.admin.v1.Proposal.AllFilesOffersEntry
+	(*SyncExport_Side)(nil),               // 59: entente.admin.v1.SyncExport.Side
+	nil,                                   // 60: entente.admin.v1.SyncExport.Side.LabelsEntry
+	(*Problem)(nil),                       // 61: entente.admin.v1.Problem
+	(*PactInvitation)(nil),                // 62: entente.admin.v1.PactInvitation
+	(*DraftEdit)(nil),                     // 63: entente.admin.v1.DraftEdit
+	(*Scan)(nil),                          // 64: entente.admin.v1.Scan
+	(*durationpb.Duration)(nil),           // 65: google.protobuf.Duration
+	(*RecordPreview)(nil),                 // 66: entente.admin.v1.RecordPreview
+	(*PreviewCopyRequest)(nil),            // 67: entente.admin.v1.PreviewCopyRequest
+	(*PreviewCopyResponse)(nil),           // 68: entente.admin.v1.PreviewCopyResponse
 }
 var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	3,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
 	3,  // 1: entente.admin.v1.ConnectorInfo.settings:type_name -> entente.admin.v1.ConnectorSetting
 	4,  // 2: entente.admin.v1.ConnectorInfo.auth:type_name -> entente.admin.v1.ConnectorAuth
 	3,  // 3: entente.admin.v1.ConnectorInfo.scope:type_name -> entente.admin.v1.ConnectorSetting
-	5,  // 4: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
-	49, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
-	50, // 6: entente.admin.v1.ConnectionInfo.scope_titles:type_name -> entente.admin.v1.ConnectionInfo.ScopeTitlesEntry
-	8,  // 7: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
-	51, // 8: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	60, // 9: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
-	60, // 10: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	60, // 11: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	23, // 12: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
-	52, // 13: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
-	60, // 14: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
-	26, // 15: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
-	53, // 16: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
-	27, // 17: entente.admin.v1.SyncChange.sides:type_name -> entente.admin.v1.SetupSide
-	0,  // 18: entente.admin.v1.SyncChange.prepare:type_name -> entente.admin.v1.SyncChange.Prepare
-	61, // 19: entente.admin.v1.SyncChange.invitation:type_name -> entente.admin.v1.PactInvitation
-	39, // 20: entente.admin.v1.SyncChange.exported:type_name -> entente.admin.v1.SyncExport
-	29, // 21: entente.admin.v1.SyncChange.bindings:type_name -> entente.admin.v1.BindingEdit
-	30, // 22: entente.admin.v1.SyncChange.fields:type_name -> entente.admin.v1.FieldEdit
-	31, // 23: entente.admin.v1.SyncChange.follow:type_name -> entente.admin.v1.Follow
-	32, // 24: entente.admin.v1.SyncChange.start:type_name -> entente.admin.v1.Start
-	1,  // 25: entente.admin.v1.SyncChange.remove:type_name -> entente.admin.v1.SyncChange.Remove
-	62, // 26: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
-	2,  // 27: entente.admin.v1.FieldEdit.kind:type_name -> entente.admin.v1.FieldEdit.Kind
-	54, // 28: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
-	55, // 29: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
-	60, // 30: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
-	42, // 31: entente.admin.v1.Proposal.preparations:type_name -> entente.admin.v1.Preparation
-	56, // 32: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
-	56, // 33: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
-	43, // 34: entente.admin.v1.Proposal.previews:type_name -> entente.admin.v1.SetupPreview
-	63, // 35: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
-	57, // 36: entente.admin.v1.Proposal.all_files_offers:type_name -> entente.admin.v1.Proposal.AllFilesOffersEntry
-	34, // 37: entente.admin.v1.Proposal.load:type_name -> entente.admin.v1.LoadEstimate
-	64, // 38: entente.admin.v1.LoadEstimate.duration:type_name -> google.protobuf.Duration
-	60, // 39: entente.admin.v1.LoadEstimate.shortages:type_name -> entente.admin.v1.Problem
-	28, // 40: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
-	33, // 41: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
-	28, // 42: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
-	33, // 43: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
-	58, // 44: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
-	39, // 45: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
-	65, // 46: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.RecordPreview
-	44, // 47: entente.admin.v1.SetupPreview.count:type_name -> entente.admin.v1.RecordCount
-	60, // 48: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
-	59, // 49: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
-	6,  // 50: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
-	9,  // 51: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
-	11, // 52: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
-	13, // 53: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
-	15, // 54: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
-	17, // 55: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
-	19, // 56: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
-	21, // 57: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
-	24, // 58: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
-	35, // 59: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
-	66, // 60: entente.admin.v1.SetupService.PreviewCopy:input_type -> entente.admin.v1.PreviewCopyRequest
-	37, // 61: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
-	40, // 62: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
-	45, // 63: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
-	47, // 64: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
-	7,  // 65: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
-	10, // 66: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
-	12, // 67: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
-	14, // 68: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
-	16, // 69: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
-	18, // 70: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
-	20, // 71: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
-	22, // 72: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
-	25, // 73: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
-	36, // 74: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
-	67, // 75: entente.admin.v1.SetupService.PreviewCopy:output_type -> entente.admin.v1.PreviewCopyResponse
-	38, // 76: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
-	41, // 77: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
-	46, // 78: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
-	48, // 79: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
-	65, // [65:80] is the sub-list for method output_type
-	50, // [50:65] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	6,  // 4: entente.admin.v1.ConnectorInfo.logo:type_name -> entente.admin.v1.Logo
+	5,  // 5: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
+	50, // 6: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
+	51, // 7: entente.admin.v1.ConnectionInfo.scope_titles:type_name -> entente.admin.v1.ConnectionInfo.ScopeTitlesEntry
+	9,  // 8: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
+	52, // 9: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	61, // 10: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
+	61, // 11: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	61, // 12: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	24, // 13: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
+	53, // 14: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
+	61, // 15: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
+	27, // 16: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
+	54, // 17: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
+	28, // 18: entente.admin.v1.SyncChange.sides:type_name -> entente.admin.v1.SetupSide
+	0,  // 19: entente.admin.v1.SyncChange.prepare:type_name -> entente.admin.v1.SyncChange.Prepare
+	62, // 20: entente.admin.v1.SyncChange.invitation:type_name -> entente.admin.v1.PactInvitation
+	40, // 21: entente.admin.v1.SyncChange.exported:type_name -> entente.admin.v1.SyncExport
+	30, // 22: entente.admin.v1.SyncChange.bindings:type_name -> entente.admin.v1.BindingEdit
+	31, // 23: entente.admin.v1.SyncChange.fields:type_name -> entente.admin.v1.FieldEdit
+	32, // 24: entente.admin.v1.SyncChange.follow:type_name -> entente.admin.v1.Follow
+	33, // 25: entente.admin.v1.SyncChange.start:type_name -> entente.admin.v1.Start
+	1,  // 26: entente.admin.v1.SyncChange.remove:type_name -> entente.admin.v1.SyncChange.Remove
+	63, // 27: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
+	2,  // 28: entente.admin.v1.FieldEdit.kind:type_name -> entente.admin.v1.FieldEdit.Kind
+	55, // 29: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
+	56, // 30: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
+	61, // 31: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
+	43, // 32: entente.admin.v1.Proposal.preparations:type_name -> entente.admin.v1.Preparation
+	57, // 33: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
+	57, // 34: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
+	44, // 35: entente.admin.v1.Proposal.previews:type_name -> entente.admin.v1.SetupPreview
+	64, // 36: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
+	58, // 37: entente.admin.v1.Proposal.all_files_offers:type_name -> entente.admin.v1.Proposal.AllFilesOffersEntry
+	35, // 38: entente.admin.v1.Proposal.load:type_name -> entente.admin.v1.LoadEstimate
+	29, // 39: entente.admin.v1.Proposal.choices:type_name -> entente.admin.v1.SyncChange
+	65, // 40: entente.admin.v1.LoadEstimate.duration:type_name -> google.protobuf.Duration
+	61, // 41: entente.admin.v1.LoadEstimate.shortages:type_name -> entente.admin.v1.Problem
+	29, // 42: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
+	34, // 43: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
+	29, // 44: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
+	34, // 45: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
+	59, // 46: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
+	40, // 47: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
+	66, // 48: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.RecordPreview
+	45, // 49: entente.admin.v1.SetupPreview.count:type_name -> entente.admin.v1.RecordCount
+	61, // 50: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
+	60, // 51: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
+	7,  // 52: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
+	10, // 53: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
+	12, // 54: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
+	14, // 55: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
+	16, // 56: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
+	18, // 57: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
+	20, // 58: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
+	22, // 59: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
+	25, // 60: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
+	36, // 61: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
+	67, // 62: entente.admin.v1.SetupService.PreviewCopy:input_type -> entente.admin.v1.PreviewCopyRequest
+	38, // 63: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
+	41, // 64: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
+	46, // 65: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
+	48, // 66: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
+	8,  // 67: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
+	11, // 68: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
+	13, // 69: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
+	15, // 70: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
+	17, // 71: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
+	19, // 72: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
+	21, // 73: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
+	23, // 74: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
+	26, // 75: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
+	37, // 76: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
+	68, // 77: entente.admin.v1.SetupService.PreviewCopy:output_type -> entente.admin.v1.PreviewCopyResponse
+	39, // 78: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
+	42, // 79: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
+	47, // 80: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
+	49, // 81: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
+	67, // [67:82] is the sub-list for method output_type
+	52, // [52:67] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_setup_proto_init() }
@@ -4426,15 +4667,15 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 	file_entente_admin_v1_agent_preview_proto_init()
 	file_entente_admin_v1_agent_scans_proto_init()
 	file_entente_admin_v1_common_proto_init()
-	file_entente_admin_v1_agent_setup_proto_msgTypes[25].OneofWrappers = []any{}
 	file_entente_admin_v1_agent_setup_proto_msgTypes[26].OneofWrappers = []any{}
+	file_entente_admin_v1_agent_setup_proto_msgTypes[27].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_setup_proto_rawDesc), len(file_entente_admin_v1_agent_setup_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   57,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
