@@ -63,6 +63,7 @@ jobs:
           - e2e SUITE=long PKG='./bench/browser/... ./bench/chaos/... ./bench/deploy/... ./bench/docs/...'
           - e2e SUITE=long PKG='./bench/perf/... ./bench/repo/... ./bench/rig/... ./bench/sim/...'
           - e2e SUITE=promises
+          - e2e SUITE=jobs
           - e2e SUITE=day
           - e2e SUITE=stories
           - e2e SUITE=data

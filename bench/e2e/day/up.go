@@ -37,10 +37,16 @@ func SyncPartners(t *testing.T, binary string, acme, globex *Company) {
 // ConnectTo waits for the agent, and runs "entente sync connect" with the values in c.Connect.
 func (c *Company) ConnectTo(t *testing.T, agent *rig.Server) {
 	t.Helper()
+	c.ConnectAs(t, agent, c.Connector)
+}
+
+// ConnectAs is like ConnectTo, and gives the connection a name.
+func (c *Company) ConnectAs(t *testing.T, agent *rig.Server, name string) {
+	t.Helper()
 	c.use(t, agent)
 	secret := filepath.Join(t.TempDir(), "secret")
 	rig.WriteFile(t, secret, c.Secret)
-	args := []string{"sync", "connect", c.Connector, "--secret-file", secret}
+	args := []string{"sync", "connect", name, "--connector", c.Connector, "--secret-file", secret}
 	settings := map[string]string{"--auth": "auth.method=", "--token-url": "auth.token_url=", "--option": "options."}
 	for flag := range slices.Chunk(c.Connect, 2) {
 		if prefix, ok := settings[flag[0]]; ok {
