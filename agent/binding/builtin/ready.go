@@ -120,7 +120,9 @@ func commentOn(kind string, t Target, ready connectors.ReadyBinding) string {
 // header returns the keys that precede body. p is the view for the binding's record type.
 func header(p *pact.Pact, kind string, t Target, ready connectors.ReadyBinding, body ruletree.Rules) ruletree.Rules {
 	keys := []yamlfile.Pair{
-		{Key: "apiVersion", Value: yamlfile.APIVersion}, {Key: "kind", Value: "Binding"}, {Key: "metadata", Value: map[string]string{"name": t.Name}},
+		{Key: "apiVersion", Value: yamlfile.APIVersion},
+		{Key: "kind", Value: "Binding"},
+		{Key: "metadata", Value: map[string]string{"name": t.Name}},
 		{Key: "pact", Value: fmt.Sprintf("%s@%d", p.Name, p.Version)},
 	}
 	if len(p.Whole().Related) > 0 {

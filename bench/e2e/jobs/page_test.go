@@ -96,7 +96,7 @@ func (p *page) follow(label string) *page {
 	if link == nil {
 		p.fail("no link %q", label)
 	}
-	resp, err := p.console.Get(p.resolve(valueOf(link, "href"))) //nolint:bodyclose // readPage closes it
+	resp, err := p.console.Get(p.resolve(valueOf(link, "href")))
 	return readPage(p.t, p.console, resp, err)
 }
 
@@ -171,7 +171,7 @@ func (p *page) pressButton(button *html.Node) *page {
 	if name := valueOf(button, "name"); name != "" {
 		values.Set(name, valueOf(button, "value"))
 	}
-	resp, err := p.console.PostForm(p.resolve(valueOf(form, "action")), values) //nolint:bodyclose // readPage closes it
+	resp, err := p.console.PostForm(p.resolve(valueOf(form, "action")), values)
 	return readPage(p.t, p.console, resp, err)
 }
 

@@ -42,7 +42,7 @@ func (u *user) restart() {
 
 func (u *user) open(path string) *page {
 	u.t.Helper()
-	resp, err := u.console.Get(u.console.URL + path) //nolint:bodyclose // readPage closes it
+	resp, err := u.console.Get(u.console.URL + path)
 	return readPage(u.t, u.console, resp, err)
 }
 
