@@ -234,6 +234,8 @@ test('an interrupted setup has shared nothing, and can be continued or dropped',
   await mirror();
   await tab.open(tab.link('Back'));
   await tab.open(tab.button('Show a preview'));
+  await tab.goto('/setup');
+  await mirror();
   await tab.inspect('setup-begun');
   await tab.open(tab.button('Begin again'));
   await interrupt();

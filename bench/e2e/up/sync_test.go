@@ -209,13 +209,13 @@ func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 	t.Parallel()
 	binary := rig.Binary(t)
 	// setUp takes the second step, and returns the revision on the preview.
-	setUp := func(in *instance, query, sync string, system []string) string {
+	setUp := func(in *instance, query, preview string, system []string) string {
 		path := "/setup/connect?" + query
 		wantText(t, in.post(path, system...), "Show a preview")
 		form := []string{"a", "use:sqlite", "partner", "globex", "template", "mirror"}
 		wantText(t, in.post(path, form...), `value="PREPARE_RUN"`)
 		wantText(t, in.post(path, append(form, "prepare", "PREPARE_RUN")...), "/setup/preview?")
-		return in.revision(sync)
+		return in.revision(preview)
 	}
 	connect := func(in *instance, statements string) (database, []string) {
 		path := filepath.Join(in.Dir, "files", "shop.db")
@@ -226,7 +226,7 @@ func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 	inviter := start(t, binary, rig.Dir(t), "--site", "acme")
 	first, form := connect(inviter, shopSchema)
 	const sync = "acme-sqlite-globex"
-	revision := setUp(inviter, "job=partner", sync, form)
+	revision := setUp(inviter, "job=partner", sync+"&partner=globex", form)
 	wantText(t, inviter.post("/setup/preview?partner=globex&sync="+sync, "revision", revision), "/invite?partner=globex")
 	page := inviter.post("/syncs/"+sync+"/invite", "partner", "globex")
 	code, _, _ := strings.Cut(rig.InvitationCode(page), "<")

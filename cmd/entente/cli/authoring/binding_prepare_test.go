@@ -389,6 +389,6 @@ func TestRenumberingNeedsTheReferencesWithoutAConstraint(t *testing.T) {
 	_, _, err = a.try("init", append(args, "--existing", "merge")...)
 	a.want(fmt.Sprint(err), "--existing: invalid value")
 	out := a.run("init", append(args, "--existing", "link", "--on-initial-sync", "prefer a")...)
-	a.want(out, "customer_id=customers", "share_number: true", "on_initial_sync: \"prefer a\"\non_existing: \"link\"\nfields:", "  customer: customer_id\n")
+	a.want(out, "customer_id=customers", "share_number: true", "on_initial_sync: prefer a\non_existing: link\nfields:", "  customer: customer_id\n")
 	a.want(a.read("shop.yaml"), "customer: {type: ref, to: customer", "customer_id: {type: number")
 }
