@@ -59,6 +59,9 @@ func ParseJoinSettings(path string, src []byte, specs map[string]connectors.Spec
 // checkWithoutSecret opens a connection with a placeholder for its secret, and reports the errors
 // that are not about the secret.
 func (r *reader) checkWithoutSecret(name string, in connectionFile, spec connectors.Spec) {
+	if in.URLFile != "" { // the address is a secret too
+		return
+	}
 	at, before := yamlfile.Join("/connections", name), len(r.Doc.Findings())
 	env := connectors.Env{Name: name, URL: in.URL, Options: r.connectorOptions(at, spec), Network: in.network(r, at)}
 	if a := in.Auth; a != nil {

@@ -31,7 +31,8 @@ func ConnectionPrototype() any { return connectionFile{} }
 // key has the tag `setup:"file"`.
 type connectionFile struct {
 	Connector string        `yaml:"connector,required" as:"connector" doc:"connector to use; see entente connector list"`
-	URL       string        `yaml:"url,required" doc:"base address of the system, without credentials"`
+	URL       string        `yaml:"url" doc:"base address of the system, without credentials; required, unless url_file is set"`
+	URLFile   string        `yaml:"url_file" setup:"file" doc:"file with the address, in place of url, for a system whose address is a secret, such as a webhook"`
 	Auth      *authFile     `yaml:"auth" doc:"credentials of the account that the agent uses"`
 	Options   yamlfile.Node `yaml:"options" as:"options" doc:"settings of the connector; see its page in docs/connectors"`
 	Webhook   *webhookFile  `yaml:"webhook" doc:"receive webhooks, so that edits sync before the next poll; see docs/manual/15-notifications-and-webhooks.md"`
@@ -126,7 +127,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 		return nil
 	}
 	c := &Connection{file: in, Spec: spec, schedule: schedule, Env: connectors.Env{
-		Name: name, Agent: r.agentName(), URL: in.URL, Dir: r.Dir, Options: r.connectorOptions(at, spec), Auth: in.Auth.load(r, at+"/auth", spec),
+		Name: name, Agent: r.agentName(), URL: in.loadAddress(r, at, spec), Dir: r.Dir, Options: r.connectorOptions(at, spec), Auth: in.Auth.load(r, at+"/auth", spec),
 		Network: in.network(r, at), State: ConnectionState(r.Path(dir), name, r.key()), Tenant: in.Tenant,
 		RatePerSecond: in.Rate, Timeout: in.Timeout, Log: rt.Log, Metrics: rt.Metrics,
 	}}
@@ -141,6 +142,22 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 		return nil
 	}
 	return c
+}
+
+// loadAddress returns the value of url, or the content of url_file.
+func (in *connectionFile) loadAddress(r *reader, at string, spec connectors.Spec) string {
+	switch {
+	case in.URL == "" && in.URLFile == "":
+		r.Fail(at, "add the address of the system", "needs the key \"url\"")
+	case in.URLFile == "":
+	case in.URL != "":
+		r.Fail(at+"/url_file", "remove one of the two keys", "cannot be set together with url")
+	case spec.Setup.Address != connectors.AddressSecretEndpoint:
+		r.Fail(at+"/url_file", "use url", "the address of %s is not a secret", spec.Title)
+	default:
+		return r.secret(at+"/url_file", in.URLFile).Reveal()
+	}
+	return in.URL
 }
 
 // agentName returns connectors.Env.Agent.

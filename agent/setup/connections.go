@@ -85,6 +85,9 @@ func (s *Service) describeConnection(files *config.AgentFiles, name string) (*ad
 			info.Settings[setting.Key] = text
 		}
 	}
+	if address := storedAddress(s, files, name); address != "" {
+		info.Settings[keyURL] = address
+	}
 	if u, err := url.Parse(info.Settings["url"]); err == nil && u.User != nil {
 		info.Settings["url"] = u.Redacted()
 	}
@@ -241,7 +244,7 @@ func (s *Service) planRepeat(files *config.AgentFiles, req *adminv1.SaveConnecti
 	}
 	spec, settings := s.runtime().Specs[req.Connector], maps.Clone(req.Settings)
 	page := settings[keyURL]
-	if address, _ := lookup(files.Document, req.Name, keyURL); page != "" && IsAddressOf(spec, page, address) {
+	if address := storedAddress(s, files, req.Name); page != "" && IsAddressOf(spec, page, address) {
 		settings[keyURL] = address
 		for key, value := range impliedSettings(spec, page, connectors.AuthMethod(settings[keyMethod]), settings[keyUsername]) {
 			settings[key] = cmp.Or(settings[key], value)
@@ -313,8 +316,12 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 	if len(c.problems) > 0 {
 		return &adminv1.SaveConnectionResponse{Problems: c.problems}, nil
 	}
-	oldSecret, _ := lookup(files.Document, c.name, keySecretFile)
-	defer s.removeUnusedSecret(oldSecret)
+	defer removeSecretsOf(s, files, c.name)
+	addressFile, err := moveSecretAddress(s, files, c)
+	defer s.removeUnusedSecret(addressFile)
+	if err != nil {
+		return nil, writeError(err)
+	}
 	if c.secret != "" {
 		name := newSecretFile(c.name)
 		defer s.removeUnusedSecret(name)
@@ -454,6 +461,14 @@ func (s *Service) removeUnusedSecret(name string) {
 	}
 	if err := os.Remove(s.path(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		s.config.Runtime.Log.Warn("cannot delete a secret file that is no longer used", "error", err)
+	}
+}
+
+// removeSecretsOf deletes the secrets that a connection had in files, unless the agent's file still names them.
+func removeSecretsOf(s *Service, files *config.AgentFiles, connection string) {
+	for _, key := range []string{keySecretFile, keyURLFile} {
+		name, _ := lookup(files.Document, connection, key)
+		s.removeUnusedSecret(name)
 	}
 }
 
@@ -612,8 +627,7 @@ func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConne
 	}
 	old := targetOf(s.runtime().Specs[info.Connector], info.Settings)
 	s.config.Audit.RecordCaller(ctx, "system removed", "", append([]any{"connection", req.Name}, old.details("old ")...)...)
-	secret, _ := lookup(files.Document, req.Name, keySecretFile)
-	s.removeUnusedSecret(secret)
+	removeSecretsOf(s, files, req.Name)
 	for _, key := range []string{stateScopeTitles, tenant.StateKey} {
 		if err := stateOf(files, req.Name).Set(key, nil); err != nil {
 			s.config.Runtime.Log.Warn("cannot delete the state of a removed system", "key", key, "error", err)
