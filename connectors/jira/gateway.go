@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/kit/tenant"
 )
 
 // Jira Cloud accepts OAuth and API tokens with scopes only at Atlassian's gateway, under the site's
@@ -63,16 +64,45 @@ func (c *connection) probeGateway(ctx context.Context) error {
 	return nil // the token is valid and lacks a scope, which the call itself will report
 }
 
-// loadCloudID asks the site for its id, which needs no credentials.
-func (c *connection) loadCloudID(ctx context.Context) (string, error) {
-	r := httpx.Request{Op: "look up the cloud id", Path: "_edge/tenant_info", NoAuth: true}
+// Tenant implements connectors.TenantReader. Data Center has no tenants.
+func (c *connection) Tenant(ctx context.Context) (connectors.Tenant, error) {
+	if !c.cloud {
+		return connectors.Tenant{}, nil
+	}
+	site, err := url.Parse(c.siteURL)
+	if err != nil {
+		return connectors.Tenant{}, c.env.BadSetting("url", "want the address of Jira")
+	}
+	id := connectors.Settings[Options](c.env.Options).CloudID
+	if id == "" {
+		if id, err = c.readCloudID(ctx); err != nil {
+			return connectors.Tenant{}, err
+		}
+	}
+	if id == "" { // no permission would help, and the address still selects the site
+		return tenant.Stored(c.env.State)
+	}
+	return connectors.Tenant{ID: id, Name: site.Hostname()}, nil
+}
+
+// cloudIDRequest needs no credentials.
+var cloudIDRequest = httpx.Request{Op: "look up the cloud id", Path: "_edge/tenant_info", NoAuth: true}
+
+// readCloudID asks the site for its id. It returns "" if the site answers without an id.
+func (c *connection) readCloudID(ctx context.Context) (string, error) {
 	var info struct{ CloudID string }
-	_, err := c.JSON(ctx, r, &info)
-	switch class := connectors.ClassOf(err); {
-	case class == connectors.ClassUnavailable, class == connectors.ClassThrottled:
+	_, err := c.JSON(ctx, cloudIDRequest, &info)
+	if class := connectors.ClassOf(err); class == connectors.ClassUnavailable || class == connectors.ClassThrottled {
 		return "", err
-	case info.CloudID == "": // must not look like a missing or forbidden issue
-		return "", c.Fail(r, connectors.ClassUnavailable, "options.cloud_id", "Jira does not report its cloud id; check the address and the deployment, or set the id")
 	}
 	return info.CloudID, nil
+}
+
+// loadCloudID is like readCloudID, but fails without an id.
+func (c *connection) loadCloudID(ctx context.Context) (string, error) {
+	id, err := c.readCloudID(ctx)
+	if err == nil && id == "" { // must not look like a missing or forbidden issue
+		err = c.Fail(cloudIDRequest, connectors.ClassUnavailable, "options.cloud_id", "Jira does not report its cloud id; check the address and the deployment, or set the id")
+	}
+	return id, err
 }

@@ -149,6 +149,19 @@ func TestConfiguredCloudIDIsNotLookedUp(t *testing.T) {
 	}
 }
 
+func TestTenantIsTheCloudSite(t *testing.T) {
+	for name, def := range map[string]simkit.Definition{"cloud": jirasim.Cloud(), "datacenter": jirasim.DataCenter()} {
+		conn, err := Spec().Open(newSite(t, def, simkit.Config{Quota: -1}).env)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := conn.(connectors.TenantReader).Tenant(t.Context())
+		if isKnown := got.ID != "" && got.Name != ""; err != nil || isKnown != (name == "cloud") {
+			t.Errorf("%s: got the tenant %v, %v", name, got, err)
+		}
+	}
+}
+
 func TestGatewayIsFound(t *testing.T) {
 	s := newSite(t, jirasim.Cloud(), simkit.Config{Quota: -1})
 	account := s.env.Auth
