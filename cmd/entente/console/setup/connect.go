@@ -240,7 +240,7 @@ func (p *pages) describe(r *web.Request, d *connectData, c *display.Catalog, for
 	if slices.Contains(kinds, display.KindTables) {
 		crm := d.Pickers[display.FindCRM(systems...)]
 		if ch.Objects = crm.Scope.objects; len(form.Values["objects"]) == 0 {
-			form.Values["objects"] = crm.Connector.DefaultTables
+			form.Values["objects"] = crm.Scope.usualObjects
 		}
 	}
 }

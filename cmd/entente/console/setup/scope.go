@@ -46,9 +46,10 @@ type scopeForm struct {
 	Columns   []web.Field
 	ColumnsOf string
 
-	// objects chooses the objects of a CRM to keep as tables.
-	objects web.Field
-	api     *admin.API
+	// objects chooses the objects of a CRM to keep as tables. usualObjects are preselected.
+	objects      web.Field
+	usualObjects []string
+	api          *admin.API
 }
 
 // newScopeForm returns the form for a picker's connection. terms is the pact to join, or nil.
@@ -82,13 +83,17 @@ func (p *pages) newScopeForm(ctx context.Context, k *picker, terms *pact.Pact) *
 	return f
 }
 
-// offerObjects sets f.objects, with the usual objects first.
+// offerObjects sets f.objects and f.usualObjects. It offers only the objects that the account has, with the usual ones first.
 func (f *scopeForm) offerObjects(scopes []*adminv1.ScopeChoice) {
 	names := f.Connector.Objects
 	if len(names) == 1 { // the scopes are the objects
 		names = lists.Map(scopes, (*adminv1.ScopeChoice).GetValue)
 	}
-	names = slices.Concat(f.Connector.DefaultTables, display.Except(names, f.Connector.DefaultTables))
+	f.usualObjects = f.Connector.DefaultTables
+	if len(names) > 0 { // otherwise the account's objects could not be listed
+		f.usualObjects = lists.Filter(f.usualObjects, func(name string) bool { return slices.Contains(names, name) })
+	}
+	names = slices.Concat(f.usualObjects, display.Except(names, f.usualObjects))
 	f.objects = web.Field{Name: "objects", Label: "Which objects should become tables?", Type: "checkboxes", Options: web.Options(names...)}
 }
 
