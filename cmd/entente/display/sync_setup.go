@@ -179,10 +179,11 @@ func Export(ctx context.Context, api *admin.API, sync string) ([]byte, error) {
 	return append(content, '\n'), err
 }
 
-// ParseExport reads a result of [Export]. The error quotes nothing, because another file may have secrets.
+// ParseExport reads a result of [Export], as JSON or as YAML. The error quotes nothing, because another file may have secrets.
 func ParseExport(content []byte) (*adminv1.SyncExport, error) {
 	exported := &adminv1.SyncExport{}
-	if protojson.Unmarshal(yamlfile.UTF8(content), exported) != nil || len(exported.Sides) == 0 {
+	content, err := yamlfile.ToJSON(yamlfile.UTF8(content))
+	if err != nil || protojson.Unmarshal(content, exported) != nil || len(exported.Sides) == 0 {
 		return nil, errors.New("this is not an exported sync")
 	}
 	return exported, nil

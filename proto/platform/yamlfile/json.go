@@ -1,6 +1,7 @@
 package yamlfile
 
 import (
+	"encoding/json"
 	"fmt"
 
 	"go.yaml.in/yaml/v3"
@@ -14,6 +15,15 @@ func FromJSON(text []byte) ([]byte, error) {
 	}
 	clearStyle(&doc)
 	return yaml.Marshal(&doc)
+}
+
+// ToJSON converts one document of YAML to JSON. It fails if a key is not a text.
+func ToJSON(text []byte) ([]byte, error) {
+	var value any
+	if err := yaml.Unmarshal(text, &value); err != nil {
+		return nil, fmt.Errorf("convert YAML to JSON: %w", err)
+	}
+	return json.Marshal(value)
 }
 
 // clearStyle resets the style of n and its descendants, so that the encoder decides where quotes

@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // syncEdit is one run of "sync edit".
@@ -312,11 +313,12 @@ func writeProposal(w *render.Text, titles *names.Names, proposal *adminv1.Propos
 
 func newSyncExport() *cobra.Command {
 	var agents selector
-	var rules, terms bool
+	var rules, terms, asYAML bool
 	var version uint32
 	c := cmdutil.NewCommand("export [SYNC|SYSTEM]", "Print the fields and rules of a sync, to reuse or edit them",
 		`Print the fields and rules of a sync, for entente sync create --from. The output has no addresses, accounts,
-secrets or records. It does have the names and e-mail addresses in the rules' tables of people.
+secrets or records. It does have the names and e-mail addresses in the rules' tables of people. It is JSON, unless you
+add --yaml, which is easier to review.
 
 With --rules or --terms, print one YAML file instead, which you can edit and pass to entente sync apply.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -332,6 +334,9 @@ With --rules or --terms, print one YAML file instead, which you can edit and pas
 		} else {
 			content, err = exportSync(agent, name, terms)
 		}
+		if err == nil && asYAML && !rules && !terms && version == 0 {
+			content, err = yamlfile.FromJSON(content)
+		}
 		if err != nil {
 			return err
 		}
@@ -342,6 +347,7 @@ With --rules or --terms, print one YAML file instead, which you can edit and pas
 	c.Flags().BoolVar(&rules, "rules", false, "print the rules of SYSTEM (kind: Binding)")
 	c.Flags().Uint32Var(&version, "version", 0, "with --rules, an earlier version; entente sync show -o wide lists them")
 	c.Flags().BoolVar(&terms, "terms", false, "print the shared fields and terms (kind: Pact)")
+	c.Flags().BoolVar(&asYAML, "yaml", false, "print the whole sync as YAML instead of JSON")
 	c.MarkFlagsMutuallyExclusive("rules", "terms")
 	return c
 }
