@@ -235,6 +235,6 @@ func (b Checks) HiddenFilesNotice(caps connectors.Capabilities) string {
 		comments.Name == "" || !comments.Receives() || !comments.ForSystem(caps, "").Hides() {
 		return ""
 	}
-	return "the files of the other side's comments do not arrive, because those comments become internal notes, and this system would show " +
+	return "the files of the other side's comments do not arrive, because the comments become internal notes, and this system would show " +
 		"their files to a ticket's requester"
 }

@@ -118,7 +118,7 @@ func dividingKeysOf(spec connectors.Spec) []string {
 	return dividingKeys
 }
 
-// CheckRoutes returns a finding for each route whose records the binding's connector cannot tell from those of another of its systems.
+// CheckRoutes returns a finding for each route whose scope may select the same records as another system of the binding.
 func (h *Header) CheckRoutes(spec connectors.Spec) (findings []Finding) {
 	if h.System() != h.ownSystem { // the binding's own system reports them
 		return nil
@@ -206,7 +206,7 @@ func overlapHint(spec connectors.Spec, other map[string]string) string {
 	return spec.Title + " has no projects or queues to choose from, so a route can only set values"
 }
 
-// differences returns the values that mine has for those of keys which both scopes set, and set differently. If the result is
+// differences returns the values of mine for the keys that both scopes set to different values. If the result is
 // empty, the two scopes may have records in common.
 func differences(keys []string, mine, theirs map[string]string) (values []string) {
 	for _, key := range keys {

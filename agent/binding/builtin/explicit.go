@@ -15,8 +15,8 @@ import (
 const explicitComment = `# The rules of the profile of %s for the built-in %s pact.
 # In a map, all values of a list are read, and the first is written. Other members never see this file.`
 
-// fitExplicit is like fitToAccount for ticket rules that a user has written. It adds only the statuses and IDs that those rules leave
-// open. A rule that does not fit the account stays, so that the checks report it. The account may be unknown.
+// fitExplicit is like fitToAccount for ticket rules that a user has written. It adds only the statuses and IDs that the user's rules
+// leave open. A rule that does not fit the account stays, so that the checks report it. The account may be unknown.
 func (f fitter) fitExplicit(base *pact.Pact) {
 	f.fitToExtras(base)
 	status, _ := base.Field("status")

@@ -161,7 +161,7 @@ func (f fitter) fitToExtras(base *pact.Pact) {
 	f.setRows("status", fillEmptyRows(rows), make([]connectors.FieldSchema, 1))
 }
 
-// fitAddedValues fits the map of a field to the values that a sync has added to those of the built-in pact. An added value gets the
+// fitAddedValues fits the map of a field to the values that a sync has added to the built-in pact. An added value gets the
 // account's value of the same name, unless another row writes that. Any other added value waits in the inbox for its counterpart.
 func (f fitter) fitAddedValues(name string, values, original []string) {
 	if len(values) == len(original) || !f.HasRule(name, "map") {

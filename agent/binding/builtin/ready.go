@@ -208,7 +208,7 @@ func (f fitter) fitField(p *pact.Pact, original *pact.Field, site crdt.Site) {
 		f.RemoveRule(name, "default")
 	}
 	f.fitAddedValues(name, field.Values, original.Values)
-	if len(field.Writers) == 0 || f.Has("read_only") || f.Has("write_only") { // those keys set the direction
+	if len(field.Writers) == 0 || f.Has("read_only") || f.Has("write_only") { // read_only and write_only set the direction
 		return
 	}
 	direction := "both"

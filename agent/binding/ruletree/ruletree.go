@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// Rules is one binding. Its values are those of [yamlfile.Tree].
+// Rules is one binding. [yamlfile.Tree] lists the types that its values can have.
 type Rules struct{ *yamlfile.Tree }
 
 // Parse returns the rules of one document. It may lack the keys that name the system, as the body of a ready binding does.

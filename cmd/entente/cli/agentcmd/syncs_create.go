@@ -241,7 +241,7 @@ func (f *syncCreation) change(c *cobra.Command, systems []*system) (*adminv1.Syn
 	}
 	crm := display.FindCRM(systems[0].connector, systems[1].connector)
 	if kind == display.KindTables && crm < 0 {
-		return nil, render.Usagef("--kind tables needs Salesforce or HubSpot, and a database")
+		return nil, render.Usagef("--kind tables needs a CRM and a database; see entente sync create --help")
 	}
 	if kind != kindFields && kind != display.KindTables {
 		req.Builtin = kind

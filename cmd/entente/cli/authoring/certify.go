@@ -114,7 +114,7 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 		Connection: part.Connection, Connector: conn.Spec.Name, Scope: part.Name, DryRun: f.dryRun, OK: true,
 		Fields: append(d.Fields.Names(), lists.SortedKeys(d.Fields.OnCreate)...), Deletes: object.Capabilities().Deletes,
 	}
-	out.printPlan(c.ErrOrStderr(), conn.Env.URL, object)
+	out.printPlan(c.ErrOrStderr(), conn.Spec, conn.Env.URL, object)
 	if !f.dryRun {
 		err = certify(c, d, &out)
 	}
@@ -238,7 +238,7 @@ func certifyUsers(ctx context.Context, conn, userConn *config.Connection, cfg co
 	return users, nil
 }
 
-func (r *certification) printPlan(w io.Writer, address string, object connectors.Object) {
+func (r *certification) printPlan(w io.Writer, spec connectors.Spec, address string, object connectors.Object) {
 	fmt.Fprintf(w, "Certifying %s in %s at %s.\n", r.Connector, cmp.Or(r.Scope, "the whole system"), address)
 	fmt.Fprintf(w, "This creates about 100 records named \"conformance ...\" and writes the fields %s.\n", strings.Join(r.Fields, ", "))
 	for _, name := range connectors.StandardCollections() {
@@ -251,7 +251,7 @@ func (r *certification) printPlan(w io.Writer, address string, object connectors
 	} else {
 		fmt.Fprintln(w, "The connector cannot delete records, so they will remain. No other records are changed.")
 	}
-	if _, ok := object.(connectors.Acker); ok && r.Connector == "postgres" { // other Ackers leave nothing behind
+	if _, ok := object.(connectors.Acker); ok && spec.Setup.Address == connectors.AddressDatabase { // an Acker of files leaves nothing behind
 		fmt.Fprintf(w, "The database keeps retaining changes in a replication slot, which can fill its disk.\n"+
 			"Drop the slot afterward; see %sdocs/connectors/%s.md\n", render.RepositoryURL, r.Connector)
 	}
