@@ -22,6 +22,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -49,8 +50,8 @@ type WAL interface {
 	raft.MonotonicLogStore
 }
 
-// Log implements raft.LogStore. It is safe for one writer and any number of readers, which is how
-// Raft uses it.
+// Log implements raft.LogStore. It is safe for one writer, one compaction and any number of readers,
+// which is how Raft uses it.
 type Log struct {
 	// Stable holds Raft's term and vote. Callers may store small values of their own in it.
 	Stable *StableStore
@@ -62,9 +63,9 @@ type Log struct {
 	volume   *disk.Volume
 	onSync   func(time.Duration)
 	// tailTruncated is set from a truncation of the tail until the next write. That write must
-	// succeed even on a full disk, because Raft does not handle its failure. Only Raft's main loop
-	// truncates the tail and appends.
-	tailTruncated bool
+	// succeed even on a full disk, because Raft does not handle its failure. A snapshot can remove
+	// the whole log, and so its tail, while Raft's main loop appends.
+	tailTruncated atomic.Bool
 
 	mu    sync.Mutex
 	sizes entrySizes // guarded by mu
@@ -226,7 +227,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	if err := l.latch.Err(); err != nil {
 		return err
 	}
-	if err := l.volume.CheckStore(); err != nil && !l.tailTruncated && slices.ContainsFunc(entries, isCommand) {
+	if err := l.volume.CheckStore(); err != nil && !l.tailTruncated.Load() && slices.ContainsFunc(entries, isCommand) {
 		return err // Raft retries, or the leader steps down
 	}
 	copies := make([]raft.Log, len(entries))
@@ -250,7 +251,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	if err != nil {
 		return l.latch.Poison(fmt.Errorf("write %d log entries: %w", len(entries), err))
 	}
-	l.tailTruncated = false
+	l.tailTruncated.Store(false)
 	l.volume.RecordWrite(l.addSizes(entries))
 	return nil
 }
@@ -283,7 +284,7 @@ func (l *Log) DeleteRange(first, last uint64) error {
 		return l.latch.Poison(fmt.Errorf("truncate log entries %d..%d: %w", first, last, err))
 	}
 	if truncatesTail {
-		l.tailTruncated = true
+		l.tailTruncated.Store(true)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

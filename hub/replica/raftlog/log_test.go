@@ -263,6 +263,29 @@ func TestHintDuringTruncation(t *testing.T) {
 	}
 }
 
+// A snapshot that keeps no trailing entries removes the whole log, while Raft's main loop appends.
+func TestAppendDuringCompaction(t *testing.T) {
+	l, err := openLog(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeLog(t, l)
+	for index := uint64(1); index < 100; index += 2 {
+		if err := l.StoreLogs(entries(index, index)); err != nil {
+			t.Fatal(err)
+		}
+		compacted := make(chan error, 1)
+		go func() { compacted <- l.DeleteRange(1, index) }()
+		time.Sleep(time.Duration(index) * 50 * time.Microsecond) // varies the order of the two calls
+		if err := errors.Join(l.StoreLogs(entries(index+1, index+1)), <-compacted); err != nil {
+			t.Fatal(err)
+		}
+		if first, last, err := l.Bounds(); err != nil || first != index+1 || last != first {
+			t.Fatalf("the log has the entries %d..%d (%v), want only %d", first, last, err, index+1)
+		}
+	}
+}
+
 // A log reopens and accepts appends after repeated tail truncations across files (raft-wal#31).
 func TestReopenAfterTailTruncation(t *testing.T) {
 	dir := t.TempDir()
