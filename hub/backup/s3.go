@@ -3,6 +3,8 @@ package backup
 import (
 	"bytes"
 	"context"
+	"crypto/md5"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -66,8 +68,7 @@ func NewS3(cfg S3Config) *S3 {
 			access, secret, err := cfg.Credentials()
 			return aws.Credentials{AccessKeyID: access, SecretAccessKey: secret}, err
 		}),
-		// Many S3-compatible services do not support trailing checksums. The request signature and
-		// the verification of each backup detect the same errors.
+		// Many S3-compatible services do not support trailing checksums, but all take Content-MD5.
 		RequestChecksumCalculation: aws.RequestChecksumCalculationWhenRequired,
 		ResponseChecksumValidation: aws.ResponseChecksumValidationWhenRequired,
 	}
@@ -90,12 +91,18 @@ func (d *S3) Put(ctx context.Context, name string, r io.Reader) error {
 		ctx, cancel := context.WithTimeout(ctx, partTimeout)
 		defer cancel()
 		_, err = d.client.PutObject(ctx, &s3.PutObjectInput{
-			Bucket: &d.cfg.Bucket, Key: d.key(name), Body: bytes.NewReader(part[:n]), ContentLength: aws.Int64(int64(n)),
+			Bucket: &d.cfg.Bucket, Key: d.key(name), Body: bytes.NewReader(part[:n]), ContentLength: aws.Int64(int64(n)), ContentMD5: contentMD5(part[:n]),
 		})
 	case err == nil:
 		err = d.putParts(ctx, name, part, r)
 	}
 	return d.wrapError("put", name, err)
+}
+
+// contentMD5 returns the header Content-MD5, without which a bucket with Object Lock refuses an upload.
+func contentMD5(body []byte) *string {
+	sum := md5.Sum(body)
+	return aws.String(base64.StdEncoding.EncodeToString(sum[:]))
 }
 
 // putParts uploads part, which is full, and then the rest of r.
@@ -147,7 +154,7 @@ func (d *S3) uploadPart(ctx context.Context, name string, upload *string, number
 	defer cancel()
 	out, err := d.client.UploadPart(ctx, &s3.UploadPartInput{
 		Bucket: &d.cfg.Bucket, Key: d.key(name), UploadId: upload, PartNumber: aws.Int32(number),
-		Body: bytes.NewReader(part), ContentLength: aws.Int64(int64(len(part))),
+		Body: bytes.NewReader(part), ContentLength: aws.Int64(int64(len(part))), ContentMD5: contentMD5(part),
 	})
 	if err != nil {
 		return nil, err

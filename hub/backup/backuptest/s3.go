@@ -2,6 +2,7 @@ package backuptest
 
 import (
 	"crypto/md5"
+	"encoding/base64"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -23,7 +24,7 @@ const (
 )
 
 // Bucket is an in-memory fake of an S3 service with one bucket. It supports objects, multipart
-// uploads, and listings with three keys per page.
+// uploads, and listings with three keys per page. Like a bucket with Object Lock, it requires Content-MD5.
 type Bucket struct {
 	Name   string
 	server *httptest.Server
@@ -109,6 +110,10 @@ func (b *Bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		WriteError(w, http.StatusBadRequest, "IncompleteBody")
+		return
+	}
+	if sum := md5.Sum(body); r.Method == http.MethodPut && r.Header.Get("Content-MD5") != base64.StdEncoding.EncodeToString(sum[:]) {
+		WriteError(w, http.StatusBadRequest, "InvalidRequest")
 		return
 	}
 	b.mu.Lock()
