@@ -60,6 +60,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		AppToken:     c.installationToken,
 		ReadQuota:    httpx.RateLimitHeaders,
 		Classify:     classify,
+		WritePace:    writePace(env.URL),
 		OtherOrigins: append(uploadOrigins(env.URL), downloadOrigins(env.URL)...),
 	})
 	if err != nil {

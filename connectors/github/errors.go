@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -14,6 +15,15 @@ import (
 // secondaryLimitWait is the wait that GitHub asks for when it names none. See
 // https://docs.github.com/rest/using-the-rest-api/rate-limits-for-the-rest-api.
 const secondaryLimitWait = time.Minute
+
+// writePace returns the limits of GitHub's own servers. GitHub Enterprise Server has none, unless its administrator sets them. See
+// https://docs.github.com/rest/using-the-rest-api/best-practices-for-using-the-rest-api.
+func writePace(address string) httpx.WritePace {
+	if u, err := url.Parse(address); err != nil || u.Host != "api.github.com" && !strings.HasSuffix(u.Host, ".ghe.com") {
+		return httpx.WritePace{}
+	}
+	return httpx.WritePace{Gap: time.Second, CreatesPerHour: 500}
+}
 
 // errDeleted is the cause of an error that proves that an issue was deleted.
 var errDeleted = errors.New("the issue was deleted")

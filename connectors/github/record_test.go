@@ -216,7 +216,7 @@ func TestFailureAfterFirstRequestIsAmbiguous(t *testing.T) {
 // github.com takes uploads on a second host and redirects downloads to a third.
 func TestAttachmentHosts(t *testing.T) {
 	w := newWorld(t, setup{options: github.Options{AttachmentRelease: githubsim.ReleaseTag}, wrap: unchecked})
-	w.env.URL = "https://api.github.com"
+	w.env.URL, w.env.Now = "https://api.github.com", time.Now // that host wants a pause between writes
 	w.env.Transport = handlerTransport(func(rw http.ResponseWriter, r *http.Request) {
 		switch {
 		case strings.Contains(r.URL.Path, "/releases/tags/"):

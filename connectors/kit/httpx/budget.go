@@ -27,6 +27,7 @@ const (
 type budget struct {
 	limiter *rate.Limiter
 	quotas  quotas
+	writes  *writeLimit
 	cfg     Config
 	now     func() time.Time
 
@@ -44,7 +45,8 @@ func newBudget(cfg Config) *budget {
 	perSecond := cfg.Env.RatePerSecond
 	return &budget{
 		limiter: rate.NewLimiter(rate.Limit(perSecond), max(1, int(math.Ceil(perSecond)))),
-		cfg:     cfg, now: cfg.Env.Now,
+		quotas:  quotas{liveReserve: cfg.LiveReserve}, writes: newWriteLimit(cfg.WritePace),
+		cfg: cfg, now: cfg.Env.Now,
 	}
 }
 
@@ -61,9 +63,14 @@ const reasonRate = "waiting for the rate limit"
 func (b *budget) wait(ctx context.Context, r Request) (waited time.Duration, remaining delay, err error) {
 	w := &waiter{connectors.PriorityOf(ctx)}
 	defer b.dequeue(w)
+	hasTurn := false // among the writes
 	for ctx.Err() == nil {
 		var slot *rate.Reservation
 		d := b.blockedFor(r, w.priority)
+		if d.duration <= 0 && !hasTurn {
+			d = b.writes.take(r, w.priority, b.now())
+			hasTurn = d.duration <= 0
+		}
 		switch {
 		case d.duration > 0:
 			b.dequeue(w) // calls to other buckets must not queue behind this one
@@ -152,12 +159,16 @@ func (b *budget) pause(d time.Duration, reason string) {
 }
 
 // throttle handles a rate limit response to r and returns how long r must wait. If
-// the quota of r's bucket is used up, only that bucket is blocked. Otherwise all
+// the quota of r's bucket is used up, only that bucket is blocked. If r is a write,
+// and the response has no Retry-After header (isAnnounced), only the writes are. Otherwise all
 // calls pause for retryAfter or, without one, for an exponential backoff.
-func (b *budget) throttle(r Request, retryAfter time.Duration, reason string) time.Duration {
+func (b *budget) throttle(r Request, retryAfter time.Duration, isAnnounced bool, reason string) time.Duration {
 	now := b.now()
 	if d := b.quotas.delay(r.Bucket, connectors.PriorityLive, now); !r.NoAuth && d.duration > 0 {
 		return b.quotas.postponeReset(r.Bucket, now.Add(retryAfter)).Sub(now)
+	}
+	if isLimited(r) && !isAnnounced {
+		return b.writes.refuse(retryAfter, reason, now)
 	}
 	b.mu.Lock()
 	if now.Sub(b.throttledAt) > 2*maxThrottlePause {

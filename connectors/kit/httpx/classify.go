@@ -72,6 +72,7 @@ func (c *Client) statusError(r Request, resp *Response) *connectors.Error {
 		e.Message = "the redirect was not followed; set url to the system's final address"
 	}
 	e.RetryAfter = retryAfter(resp.Header, c.cfg.Env.Now())
+	isAnnounced := e.RetryAfter > 0
 	if reason := e.Message; c.cfg.Classify != nil {
 		c.cfg.Classify(resp, e)
 		if e.Message == "" && e.Err == nil { // the body is not in the format that Classify knows
@@ -85,7 +86,7 @@ func (c *Client) statusError(r Request, resp *Response) *connectors.Error {
 	// The calls that fail during a pause, and the retry of this one, would otherwise hide the system's reason.
 	reason := strings.TrimSuffix(fmt.Sprintf("waiting after HTTP %d: %s", e.Status, e.Message), ": ")
 	if e.Class == connectors.ClassThrottled {
-		e.RetryAfter = c.budget.throttle(r, e.RetryAfter, reason)
+		e.RetryAfter = c.budget.throttle(r, e.RetryAfter, isAnnounced, reason)
 	} else if e.RetryAfter > 0 {
 		e.RetryAfter = min(e.RetryAfter, maxOutageWait)
 		c.budget.pause(e.RetryAfter, reason)

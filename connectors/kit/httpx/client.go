@@ -63,6 +63,9 @@ type Config struct {
 	// ResetUnix on the system's clock, or 0 if it is unknown. Nil means that the
 	// system reports no quota. See [RateLimitHeaders] and Request.Bucket.
 	ReadQuota func(http.Header) (connectors.Quota, bool)
+	// LiveReserve is the part of that quota, from 0 to 0.2, that even live calls leave, because all integrations of the customer share it.
+	LiveReserve float64
+	WritePace   WritePace
 	// OtherOrigins lists further origins ("https://uploads.example.com") that
 	// Request.Path may name. They get the connection's credentials.
 	OtherOrigins []string
@@ -292,7 +295,7 @@ func (c *Client) send(ctx context.Context, r Request, out outgoing) (*Response, 
 	if err != nil {
 		return nil, c.bodyError(r, resp, err)
 	}
-	if r.RetryAfterOnOK {
+	if c.budget.writes.accept(r, c.cfg.Env.Now()); r.RetryAfterOnOK {
 		c.budget.pause(retryAfter(resp.Header, c.cfg.Env.Now()), reasonRate)
 	}
 	if resp.Status == http.StatusNotModified {

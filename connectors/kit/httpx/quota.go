@@ -59,10 +59,10 @@ func (c *Client) observeQuota(r Request, h http.Header) {
 
 // reservedShare returns the part of a quota that calls of priority p must leave for
 // higher priorities.
-func reservedShare(p connectors.Priority) float64 {
+func (q *quotas) reservedShare(p connectors.Priority) float64 {
 	switch p {
 	case connectors.PriorityLive:
-		return 0
+		return q.liveReserve
 	case connectors.PriorityBackfill:
 		return 0.2
 	}
@@ -71,6 +71,8 @@ func reservedShare(p connectors.Priority) float64 {
 
 // quotas holds the last reported quota of each bucket. The zero value is ready to use.
 type quotas struct {
+	liveReserve float64 // Config.LiveReserve
+
 	mu      sync.Mutex
 	buckets map[string]quotaState
 }
@@ -98,8 +100,10 @@ func (q *quotas) delay(bucket string, p connectors.Priority, now time.Time) dela
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch state := q.buckets[bucket]; {
-	case !state.reset.After(now) || state.shareLeft() > reservedShare(p):
+	case !state.reset.After(now) || state.shareLeft() > q.reservedShare(p):
 		return delay{}
+	case state.remaining > 0 && p == connectors.PriorityLive:
+		return delay{state.reset.Sub(now), "the rest of the API quota is left to the account's other integrations"}
 	case state.remaining > 0:
 		return delay{state.reset.Sub(now), "the rest of the API quota is reserved for more urgent calls"}
 	default:
