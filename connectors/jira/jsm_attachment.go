@@ -152,7 +152,10 @@ func (o *object) attachToRequest(ctx context.Context, id, text string, internal 
 		Comment     deskComment
 		Attachments deskPage[deskFile]
 	}
-	if err := o.send(ctx, deskRequest(httpx.Post(op, "request/"+id+"/attachment", body)), &attached); err != nil {
+	if err := o.send(ctx, deskRequest(httpx.Post(op, "request/"+id+"/attachment", body)), &attached); httpx.IsNotFound(err) {
+		// The caller has just found the issue, and the service desk API knows only the issues that have a request type.
+		return "", nil, o.Invalid(string(connectors.Attachments), "the issue has no request type, so the service desk takes no file for it; set a request type, and retry")
+	} else if err != nil {
 		return "", nil, err
 	}
 	return attached.Comment.ID, attachedIDs(files, attached.Attachments.Values), nil

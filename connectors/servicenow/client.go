@@ -300,6 +300,10 @@ func (c *connection) nextPages(ctx context.Context, qs []query) ([]result, error
 			}
 			results[i].date = date
 		}
+		if q.after != "" && lists.ContainsBy(results[i].rows, row.id, q.after) {
+			return nil, c.Failure("list "+q.table, connectors.ClassDenied, "",
+				"the instance ignores range conditions on "+q.table+"; give the account ACLs with the operation query_range for "+q.table+" and "+q.table+".*")
+		}
 	}
 	return results, nil
 }
@@ -382,6 +386,9 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	e.Message = strings.TrimSuffix(strings.Join(strings.Fields(body.Error.Message+": "+detail), " "), ":")
 	if resp.Status == http.StatusUnauthorized {
 		e.Message += "; to sign in with a password, the user may also need the role snc_basic_auth_api_access"
+	}
+	if resp.Status == http.StatusForbidden && strings.Contains(strings.ToLower(detail), "unscoped api") {
+		e.Message += "; no role helps, so give the OAuth client the scope useraccount, or a scope for the Table, Attachment and Batch APIs"
 	}
 	if resp.Status == http.StatusForbidden && (strings.Contains(detail, "Data Policy Exception") || strings.Contains(detail, "aborted by Business Rule")) {
 		e.Class = connectors.ClassInvalid

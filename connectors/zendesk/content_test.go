@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/zendesksim"
 )
 
@@ -111,4 +112,14 @@ func TestCommentShowsItsOwnPicture(t *testing.T) {
 	if notes := fmt.Sprint(s.tickets()); strings.Contains(notes, "Attached") {
 		t.Errorf("a file has a comment of its own: %s", notes)
 	}
+}
+
+func TestFileWithMalwareIsNotDownloaded(t *testing.T) {
+	s := newSite(t, -1)
+	key := s.mustCreate(texts(fieldSubject, "Invoice"))
+	s.person(func(a *zendesksim.Account) error {
+		return a.AttachFile(key, simkit.File{Name: "invoice.doc", Content: []byte(zendesksim.Malware)})
+	})
+	_, err := s.Download(t.Context(), key, s.read(key).Children[connectors.Attachments][0].Key)
+	_ = wantError(t, err, connectors.ClassInvalid, string(connectors.Attachments), "malware")
 }

@@ -131,12 +131,15 @@ func (o *object) Download(ctx context.Context, key connectors.Key, id string) (i
 	if err != nil {
 		return nil, err
 	}
-	if s.contentURL(id) == "" { // the file may be newer than the snapshot
+	if s.attachment(id).ContentURL == "" { // the file may be newer than the snapshot
 		if s, err = o.fetch(ctx, key, false); err != nil {
 			return nil, err
 		}
 	}
-	address := s.contentURL(id)
+	address := s.attachment(id).ContentURL
+	if s.attachment(id).ScanResult == "malware_found" {
+		return nil, o.Rejected(op, string(connectors.Attachments), "Zendesk has found malware in the file")
+	}
 	if address == "" && parseID(id) == 0 {
 		return o.downloadUpload(ctx, s, id)
 	}
@@ -152,16 +155,16 @@ func (o *object) Download(ctx context.Context, key connectors.Key, id string) (i
 	return o.Open(ctx, httpx.Get(op, u.EscapedPath(), u.Query()))
 }
 
-// contentURL returns the address of an attachment, or "".
-func (s *snapshot) contentURL(id string) string {
+// attachment returns the attachment with an id, or zero.
+func (s *snapshot) attachment(id string) attachment {
 	for _, a := range s.audits {
 		for _, e := range a.Events {
 			for _, f := range e.Attachments {
 				if formatID(f.ID) == id && !f.isRemoved() {
-					return f.ContentURL
+					return f
 				}
 			}
 		}
 	}
-	return ""
+	return attachment{}
 }

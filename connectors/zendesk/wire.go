@@ -168,6 +168,7 @@ type attachment struct {
 	ContentType string `json:"content_type"`
 	Size        int64
 	Deleted     bool
+	ScanResult  string `json:"malware_scan_result"`
 }
 
 const roleEndUser = "end-user"

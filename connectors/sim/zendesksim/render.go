@@ -95,9 +95,13 @@ func (t *ticket) renderAudit(a *audit, base string) object {
 }
 
 func (f *file) render(base string) object {
+	scan := "malware_not_found"
+	if string(f.content) == Malware {
+		scan = "malware_found"
+	}
 	return object{
 		"id": f.id, "file_name": f.name, "content_type": f.media, "size": len(f.content), "inline": false, "deleted": false,
-		"content_url": f.address(base),
+		"content_url": f.address(base), "malware_scan_result": scan,
 	}
 }
 

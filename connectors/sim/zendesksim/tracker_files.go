@@ -5,6 +5,9 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
+// Malware is the content of a file in which the scan finds malware. The file can still be downloaded, as if an administrator had allowed that.
+const Malware = "a harmless text that stands for malware"
+
 // AttachFile implements simkit.FileKeeper. A file is part of a comment.
 func (a *Account) AttachFile(key connectors.Key, f simkit.File) error {
 	stored := a.store(f.Name, "application/octet-stream", f.Content)
