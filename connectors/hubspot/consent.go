@@ -14,7 +14,7 @@ import (
 )
 
 // The field fieldConsent is the status of a contact's address for one subscription type. HubSpot
-// keeps it by address and not by contact.
+// keeps it by address and not by contact. Unless the user has chosen the type, an unsubscribe is written to all marketing types.
 // https://developers.hubspot.com/docs/guides/api/marketing/subscriptions
 const (
 	fieldConsent = "consent"
@@ -44,24 +44,45 @@ func consentOf(statuses []status, subscription int64) string {
 
 func emailChannel() url.Values { return url.Values{"channel": {"EMAIL"}} }
 
-func (c *connection) loadSubscription(ctx context.Context) (int64, error) {
+// usualSubscription is the name of the type that fieldConsent stands for by default.
+const usualSubscription = "Marketing Information"
+
+// subscriptions has the ids of subscription types.
+type subscriptions struct {
+	main int64
+	// further are the other types that an unsubscribe covers.
+	further []int64
+}
+
+func (c *connection) loadSubscriptions(ctx context.Context) (found subscriptions, err error) {
 	const op = "list subscription types"
 	type definition struct {
-		ID   json.Number
-		Name string
+		ID                   json.Number
+		Name, Purpose        string
+		IsActive, IsInternal bool
 	}
 	l, err := fetch[definition](ctx, c, httpx.Get(op, preferencesPath+"definitions", nil))
 	if err != nil {
-		return 0, err
+		return found, err
 	}
 	var names []string
+	wanted := cmp.Or(c.opts.Subscription, usualSubscription)
 	for _, d := range l.Results {
-		if id, err := d.ID.Int64(); err == nil && (d.ID.String() == c.opts.Subscription || strings.EqualFold(d.Name, c.opts.Subscription)) {
-			return id, nil
+		// HubSpot's own tools use the internal types, such as One to One. A type without a purpose may be for marketing.
+		isMarketing := d.IsActive && !d.IsInternal && (d.Purpose == "" || strings.EqualFold(d.Purpose, "Marketing"))
+		switch id, err := d.ID.Int64(); {
+		case err != nil:
+		case found.main == 0 && (d.ID.String() == wanted || strings.EqualFold(d.Name, wanted)):
+			found.main = id
+		case isMarketing && c.opts.Subscription == "":
+			found.further = append(found.further, id)
 		}
 		names = append(names, d.Name)
 	}
-	return 0, c.Rejected(op, "options.subscription", "no subscription type has this name or id; the account has "+strings.Join(names, ", "))
+	if found.main == 0 {
+		return found, c.Rejected(op, "options.subscription", "no subscription type has this name or id; the account has "+strings.Join(names, ", "))
+	}
+	return found, nil
 }
 
 // readConsent adds fieldConsent to contacts. It is left out if HubSpot rejects the address.
@@ -69,7 +90,7 @@ func (o *object) readConsent(ctx context.Context, found records, rows []row, sel
 	if o.name != typeContact || !sel.HasField(fieldConsent) || len(found) == 0 {
 		return nil
 	}
-	subscription, err := o.subscription.Get(ctx, o.loadSubscription)
+	types, err := o.subscriptions.Get(ctx, o.loadSubscriptions)
 	if err != nil {
 		return err
 	}
@@ -86,7 +107,7 @@ func (o *object) readConsent(ctx context.Context, found records, rows []row, sel
 			addresses, byAddress[address] = append(addresses, address), rec
 		}
 	}
-	known, err := o.batchConsent(ctx, addresses, subscription)
+	known, err := o.batchConsent(ctx, addresses, types.main)
 	if err != nil {
 		return err
 	}
@@ -134,7 +155,7 @@ func (c *connection) batchConsent(ctx context.Context, addresses []string, subsc
 // without any status, HubSpot responds with no results and the error OBJECT_NOT_FOUND.
 func (c *connection) consent(ctx context.Context, address string) (string, error) {
 	const op = "read consent"
-	subscription, err := c.subscription.Get(ctx, c.loadSubscription)
+	types, err := c.subscriptions.Get(ctx, c.loadSubscriptions)
 	if err != nil {
 		return "", err
 	}
@@ -147,7 +168,7 @@ func (c *connection) consent(ctx context.Context, address string) (string, error
 			return "", c.Temporary(op, "HubSpot reported the error "+e.Category)
 		}
 	}
-	return consentOf(l.Results, subscription), nil
+	return consentOf(l.Results, types.main), nil
 }
 
 // addressError removes the address, which is part of the path, from the error of a status call.
@@ -217,11 +238,21 @@ func (o *object) planConsent(ctx context.Context, c *change, stored row) (*conse
 	return &consentWrite{address, want}, nil
 }
 
+// setConsent writes the main type last, so that a write which fails halfway is planned again.
 func (c *connection) setConsent(ctx context.Context, w consentWrite) error {
-	subscription, err := c.subscription.Get(ctx, c.loadSubscription)
+	types, err := c.subscriptions.Get(ctx, c.loadSubscriptions)
 	if err != nil {
 		return connectors.NotWritten(err)
 	}
+	for i := 0; i < len(types.further) && w.consent == unsubscribed; i++ {
+		if err := c.setStatus(ctx, w, types.further[i]); err != nil {
+			return err
+		}
+	}
+	return c.setStatus(ctx, w, types.main)
+}
+
+func (c *connection) setStatus(ctx context.Context, w consentWrite, subscription int64) error {
 	request := body{"subscriptionId": subscription, "channel": "EMAIL", "statusState": strings.ToUpper(w.consent)}
 	if c.opts.LegalBasis != "" {
 		request["legalBasis"], request["legalBasisExplanation"] = c.opts.LegalBasis, "Synced by Entente from another system."

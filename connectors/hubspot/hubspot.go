@@ -44,7 +44,7 @@ import (
 // Options are the settings of a connection.
 type Options struct {
 	AppID        int64         `yaml:"app_id" doc:"id of the HubSpot app, if Entente signs in as one; by default Entente learns from its first write which changes are its own"`
-	Subscription string        `yaml:"subscription" setup:"target" doc:"name or id of the subscription type that the field consent stands for; default Marketing Information"`
+	Subscription string        `yaml:"subscription" setup:"target" doc:"name or id of the only subscription type that the field consent stands for; by default it is Marketing Information, and an unsubscribe covers all marketing types"`
 	LegalBasis   string        `yaml:"legal_basis" enum:"CONSENT_WITH_NOTICE,LEGITIMATE_INTEREST_CLIENT,LEGITIMATE_INTEREST_OTHER,LEGITIMATE_INTEREST_PQL,NON_GDPR,PERFORMANCE_OF_CONTRACT" doc:"legal basis that is recorded with a change of consent; required if the account has data privacy settings turned on"`
 	SearchLag    time.Duration `yaml:"search_lag" doc:"longest time that a change may be missing from search results; default 2m"`
 	ArchivePoll  time.Duration `yaml:"archive_poll" doc:"longest time between two listings of the deleted records, which is otherwise a minute for each 100 of them; default 10m"`
@@ -119,9 +119,9 @@ type connection struct {
 	identityMu sync.Mutex
 	identity   identity
 
-	app          cache.Value[string] // see loadApp
-	owners       cache.Value[owners]
-	subscription cache.Value[int64]
+	app           cache.Value[string] // see loadApp
+	owners        cache.Value[owners]
+	subscriptions cache.Value[subscriptions]
 	// noStatusBatch is set once HubSpot has denied a batch read of subscription statuses, which
 	// needs an Enterprise plan.
 	noStatusBatch atomic.Bool
@@ -138,13 +138,12 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	}
 	opts.SearchLag = cmp.Or(opts.SearchLag, 2*time.Minute)
 	opts.ArchivePoll = cmp.Or(opts.ArchivePoll, 10*time.Minute)
-	opts.Subscription = cmp.Or(opts.Subscription, "Marketing Information")
 	client, err := httpx.New(httpx.Config{Env: env, Classify: classify, ReadQuota: readQuota, RatePerSecond: requestRate})
 	if err != nil {
 		return nil, err
 	}
 	c := &connection{env: env, opts: opts, Client: client}
-	cache.SetTTL(metadataTTL, env.Now, &c.app, &c.owners, &c.subscription)
+	cache.SetTTL(metadataTTL, env.Now, &c.app, &c.owners, &c.subscriptions)
 	return c, nil
 }
 

@@ -258,6 +258,21 @@ func TestConsent(t *testing.T) {
 	wantError(t, s.write(s.creation(is(unsubscribed))).Err, connectors.ClassInvalid, fieldConsent, "without an e-mail address")
 }
 
+func TestUnsubscribeCoversAllMarketingTypes(t *testing.T) {
+	s := newSite(t, simkit.Config{})
+	newsletter := s.account.AddNewsletter()
+	key := s.add(texts("email", "ada@example.com", fieldConsent, subscribed))
+	must(t, s.set(key, texts(fieldConsent, unsubscribed)))
+	if !s.account.IsUnsubscribed("ada@example.com", newsletter) {
+		t.Error("the contact still gets the newsletter")
+	}
+	s.want(key, texts(fieldConsent, unsubscribed))
+	must(t, s.set(key, texts(fieldConsent, subscribed)))
+	if !s.account.IsUnsubscribed("ada@example.com", newsletter) {
+		t.Error("an opt-in was taken for consent to the newsletter too")
+	}
+}
+
 func TestConsentFailureAfterUpdate(t *testing.T) {
 	s := newSite(t, simkit.Config{})
 	key := s.add(texts("email", "ada@example.com"))

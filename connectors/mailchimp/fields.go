@@ -27,7 +27,9 @@ const (
 // maxMergeBytes limits the value of a text merge field.
 const maxMergeBytes = 255
 
-var writableStatuses = []string{"subscribed", "unsubscribed", "pending"}
+const statusUnsubscribed = "unsubscribed"
+
+var writableStatuses = []string{"subscribed", statusUnsubscribed, "pending"}
 
 func builtinFields() schema.Table {
 	type fs = connectors.FieldSchema

@@ -48,6 +48,21 @@ func TestNoConsentIsNotSubscribed(t *testing.T) {
 	}
 }
 
+func TestArchivedMemberShowsItsUnsubscribe(t *testing.T) {
+	a := newAccount(t)
+	for i, c := range []struct {
+		statuses []string
+		want     string
+	}{{[]string{"subscribed", "unsubscribed"}, "unsubscribed"}, {[]string{"unsubscribed", "subscribed"}, ""}, {nil, ""}} {
+		key := a.tryCreate(texts(fieldEmail, fmt.Sprintf("p%d@example.com", i))).Key
+		for _, status := range c.statuses {
+			must(t, a.tryUpdate(key, texts(fieldStatus, status)))
+		}
+		a.do(func(account *mailchimpsim.Account) error { return account.Archive(key) })
+		wantFields(t, a, key, texts(fieldStatus, c.want))
+	}
+}
+
 func TestRejections(t *testing.T) {
 	const invalid = connectors.ClassInvalid
 	a := newAccount(t)

@@ -5,7 +5,10 @@ import (
 	"encoding/json"
 	"maps"
 	"net/url"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
@@ -116,8 +119,38 @@ func (m *members) Read(ctx context.Context, keys []connectors.Key, sel connector
 		if err != nil {
 			return connectors.Record{}, err
 		}
-		return m.record(table, doc, tags, sel)
+		rec, err := m.record(table, doc, tags, sel)
+		if err != nil || !rec.Deleted || !sel.HasField(fieldStatus) {
+			return rec, err
+		}
+		unsubscribed, err := m.hasUnsubscribed(ctx, doc)
+		if unsubscribed {
+			rec.Fields[fieldStatus] = schema.Text(statusUnsubscribed)
+		}
+		return rec, err
 	})
+}
+
+// consentActivities are the types of activity that change a member's consent.
+const consentActivities = "unsub,signup,generic_signup,website_signup,landing_page_signup,ecommerce_signup,squatter_signup"
+
+// hasUnsubscribed reports whether an archived member's last change of consent was an unsubscribe. Archiving hides the status.
+// https://mailchimp.com/developer/marketing/api/list-member-activity-feed/
+func (a audience) hasUnsubscribed(ctx context.Context, doc member) (bool, error) {
+	type activity struct {
+		Type string    `json:"activity_type"`
+		At   time.Time `json:"created_at_timestamp"`
+	}
+	var feed struct{ Activity []activity }
+	path := apiPath("lists", a.id, "members", doc.text("id"), "activity-feed")
+	err := a.Get(ctx, "list activity of member "+doc.key(), path, url.Values{"activity_filters": {consentActivities}, "count": {strconv.Itoa(maxCount)}}, &feed)
+	if httpx.IsNotFound(err) {
+		return false, nil
+	}
+	if err != nil || len(feed.Activity) == 0 {
+		return false, err
+	}
+	return slices.MaxFunc(feed.Activity, func(a, b activity) int { return a.At.Compare(b.At) }).Type == "unsub", nil
 }
 
 // getMember reads a member by its contact_id, which the path accepts in place of the hash.

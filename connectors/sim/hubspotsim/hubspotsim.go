@@ -81,6 +81,8 @@ func Definition() simkit.Definition {
 type Account struct {
 	simkit.Records
 
+	// newsletters has the ids of the subscription types that a test has added.
+	newsletters []int64
 	// Enterprise allows the batch read of subscription statuses.
 	Enterprise bool
 

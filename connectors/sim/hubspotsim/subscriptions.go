@@ -64,11 +64,30 @@ func (a *Account) renderStatuses(address string, subscriptions ...int64) (list [
 	return list
 }
 
+// AddNewsletter adds a subscription type for marketing, and returns its id.
+func (a *Account) AddNewsletter() int64 {
+	a.newsletters = append(a.newsletters, oneToOne+1+int64(len(a.newsletters)))
+	return a.newsletters[len(a.newsletters)-1]
+}
+
+// IsUnsubscribed reports whether an address gets no e-mail of a subscription type.
+func (a *Account) IsUnsubscribed(address string, subscription int64) bool {
+	return a.subscriber(address).status(subscription) == unsubscribed
+}
+
+func (a *Account) subscriptionTypes() []int64 {
+	return append([]int64{Marketing, oneToOne}, a.newsletters...)
+}
+
 func (a *Account) listDefinitions(*call) (any, error) {
-	return a.batchResult(http.StatusOK, []object{
-		{"id": text(Marketing), "name": "Marketing Information", "isActive": true},
-		{"id": text(oneToOne), "name": "One to One", "isActive": true},
-	}, nil)
+	all := []object{
+		{"id": text(Marketing), "name": "Marketing Information", "purpose": "Marketing", "isActive": true, "isInternal": false},
+		{"id": text(oneToOne), "name": "One to One", "purpose": "Sales", "isActive": true, "isInternal": true},
+	}
+	for _, id := range a.newsletters {
+		all = append(all, object{"id": text(id), "name": "Newsletter " + text(id), "purpose": "Marketing", "isActive": true, "isInternal": false})
+	}
+	return a.batchResult(http.StatusOK, all, nil)
 }
 
 func checkSubscriber(address, channel string) error {
@@ -83,7 +102,7 @@ func (a *Account) readStatuses(c *call) (any, error) {
 	if err := checkSubscriber(address, c.Param("channel")); err != nil {
 		return nil, err
 	}
-	return a.batchResult(http.StatusOK, a.renderStatuses(address, Marketing, oneToOne), nil)
+	return a.batchResult(http.StatusOK, a.renderStatuses(address, a.subscriptionTypes()...), nil)
 }
 
 func (a *Account) batchReadStatuses(c *call) (any, error) {
@@ -99,7 +118,7 @@ func (a *Account) batchReadStatuses(c *call) (any, error) {
 		if err := checkSubscriber(address, c.Param("channel")); err != nil {
 			return nil, err
 		}
-		results = append(results, object{"subscriberIdString": address, "statuses": a.renderStatuses(address, Marketing, oneToOne)})
+		results = append(results, object{"subscriberIdString": address, "statuses": a.renderStatuses(address, a.subscriptionTypes()...)})
 	}
 	return a.batchResult(http.StatusOK, results, nil)
 }
@@ -115,7 +134,7 @@ func (a *Account) writeStatus(c *call, in statusInput) (any, error) {
 	switch err := checkSubscriber(address, in.Channel); {
 	case err != nil:
 		return nil, err
-	case in.SubscriptionID != Marketing && in.SubscriptionID != oneToOne, !slices.Contains([]string{subscribed, unsubscribed, notSpecified}, in.StatusState):
+	case !slices.Contains(a.subscriptionTypes(), in.SubscriptionID), !slices.Contains([]string{subscribed, unsubscribed, notSpecified}, in.StatusState):
 		return nil, invalid("Invalid subscription or status")
 	case a.subscriber(address).optOutAll && in.StatusState != unsubscribed:
 		return nil, invalid(address + " cannot be updated because they have unsubscribed")

@@ -85,6 +85,8 @@ type member struct {
 	// optedOut is set if the person unsubscribed, as opposed to a user or the API.
 	optedOut       bool
 	added, changed time.Time
+	// consents has the signups and unsubscribes of the activity feed, newest first.
+	consents []object
 }
 
 type campaign struct {

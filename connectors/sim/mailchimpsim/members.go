@@ -70,6 +70,9 @@ func (a *Account) change(m *member, in input) error {
 		}
 		next.status, next.optedOut = *in.Status, in.byPerson && *in.Status == unsubscribed
 		event = cmp.Or(map[string]string{subscribed: "subscribe", unsubscribed: "unsubscribe", cleaned: "cleaned"}[next.status], event)
+		if activity, ok := map[string]string{subscribed: "generic_signup", unsubscribed: "unsub"}[next.status]; ok {
+			next.consents = append([]object{{"activity_type": activity, "created_at_timestamp": formatTime(a.now())}}, m.consents...)
+		}
 	}
 	if in.Language != nil {
 		next.language = *in.Language

@@ -47,6 +47,9 @@ func (a *Account) registerRoutes() {
 			"GET " + memberPath + "/tags": func(c *call) (any, error) {
 				return paginate(c, "tags", c.member.renderTags(), func(tag object) object { return tag })
 			},
+			"GET " + memberPath + "/activity-feed": func(c *call) (any, error) {
+				return object{"activity": append([]object{}, c.member.consents...), "email_id": hash(c.member.email), "list_id": c.list.id}, nil
+			},
 			"GET lists/{list}/webhooks":                    (*call).listWebhooks,
 			"GET campaigns/{campaign}":                     func(c *call) (any, error) { return c.campaign.render(), nil },
 			"GET reports/{campaign}/email-activity/{hash}": (*call).readActivity,
