@@ -48,6 +48,9 @@ type Record struct {
 	// Doubtful lists the Fields whose last change a spreadsheet may have made by itself, such as 007 to 7. The agent asks
 	// before it sends or overwrites these values. It requires Capabilities.File.
 	Doubtful []string
+	// Guessed lists the Fields whose values the connector has guessed, such as the parts of a name that the system stores whole.
+	// When two records are linked, such a value replaces no value of the other record.
+	Guessed []string
 	// Uneven lists the Fields that only some of the rows behind this record have, such as the opt-out of a person who is
 	// both a lead and a contact. If such a value is an unsubscribe, the agent writes it again, so that all rows get it.
 	Uneven []string

@@ -55,6 +55,8 @@ type FieldSchema struct {
 	// Governed marks a status that a process of the system moves, as with approvals, so that most writes of it are
 	// refused. A ready binding sends it, and shows the other side's status in a note.
 	Governed bool `json:"governed,omitempty"`
+	// CountryName marks the country of an address if it must be a name, such as "United States". So must the state.
+	CountryName bool `json:"country_name,omitempty"`
 	// Required means that a create must set the field.
 	Required bool `json:"required,omitempty"`
 	// Custom marks a field that an administrator of the system added.

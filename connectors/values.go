@@ -33,7 +33,7 @@ func isCurrencyCode(s string) bool {
 	return len(s) == 3
 }
 
-// Address is the content of a [FieldAddress] field. Any part may be empty.
+// Address is the content of a [FieldAddress] field. Any part may be empty. The agent writes codes in place of the names that it knows.
 type Address struct {
 	// Name, Company and Phone identify the recipient.
 	Name, Company, Phone string

@@ -24,7 +24,8 @@ var _ model.Deriver = (*Binding)(nil)
 func Derived(b *Binding) map[crdt.Field]model.Needs {
 	all := map[crdt.Field]model.Needs{}
 	for name, r := range b.fields {
-		if mapping.IsDerived(r) && b.Receives(name) {
+		_, hasOwnSale := b.fields[r.Needs.Sale]
+		if (mapping.IsDerived(r) || r.Needs.Sale != "" && !hasOwnSale) && b.Receives(name) {
 			all[name] = r.Needs
 		}
 	}

@@ -53,11 +53,12 @@ type file struct {
 	PassThrough *bool `yaml:"pass_through" doc:"true lets changes pass between this sync and the other syncs of the same records, as long as neither sync has a partner; the setup sets it for products, stock and contacts. With false in the rules of either sync, changes stay in this system, and entente verify takes the differences as intended"`
 
 	PassTo []crdt.Pact `yaml:"pass_to" doc:"other pacts of this system through which the records, values, comments and files that arrive through this one may leave, even to a partner, as in a chain of suppliers; by default they stay in this system, unless pass_through applies"`
-	Role   model.Role  `yaml:"role" as:"role" doc:"desk: the other side is the team to which this desk escalates. It gets what arrives through the system's other bindings, as if they had pass_to, and /escalate and /link mean it. provider: the other side is a customer, whose tickets no other customer gets. team, customer: the counterparts of these two. upstream, tracker: the sides of the template Track; default: none"`
+	Role   model.Role  `yaml:"role" as:"role" doc:"desk: the other side is the team to which this desk escalates. It gets what arrives through the system's other bindings, as if they had pass_to, and /escalate and /link mean it. provider: the other side is a customer, whose tickets no other customer gets. team, customer: the counterparts of these two. upstream, tracker: the sides of the template Track. busy: the calendar gets busy times, and none of its own events is ever linked; default: none"`
 	Public bool        `yaml:"public" doc:"write to the system even if everybody can read its records without signing in, as in a public repository; default false"`
 
-	Manual bool  `yaml:"manual" doc:"share a local record only when entente record sync names it; from then on it stays in sync; default false"`
-	Notes  Notes `yaml:"notes" doc:"what the users of a ticket see of the sync: partner links, notes about lost or held edits, and commands"`
+	OnlyNew bool  `yaml:"only_new" doc:"if the sync has started without the existing records, leave them out even after an edit, as for a chat that announces new records; default false"`
+	Manual  bool  `yaml:"manual" doc:"share a local record only when entente record sync names it; from then on it stays in sync; default false"`
+	Notes   Notes `yaml:"notes" doc:"what the users of a ticket see of the sync: partner links, notes about lost or held edits, and commands"`
 
 	ShareRestricted bool `yaml:"share_restricted" doc:"also sync records that the system restricts, such as private issues and issues with a security level; default false. In match, it['$restricted'] is true for them"`
 	ReadOnly        bool `yaml:"read_only" doc:"the agent never creates or changes these records, as with payments; every field then has direction: send"`
@@ -126,12 +127,14 @@ type fieldFile struct {
 	Except yamlfile.Node `yaml:"except" as:"elements" doc:"elements of a set that are neither sent nor received"`
 	// For money, addresses and items.
 	Currency string        `yaml:"currency" as:"currency" doc:"currency of a local field that has only an amount; a received amount in another currency is held"`
+	InForce  bool          `yaml:"in_force" doc:"the system has only one price, so it gets sale_price while a sale runs. A lower price that is entered there meanwhile changes the sale, and any other ends it; default false"`
 	Parts    yamlfile.Node `yaml:"parts" as:"parts" doc:"a local field or a rule for amount and currency, or for the parts of an address: name, company, line1, line2, city, region, postal_code, country, phone. With field, the names are keys inside that field"`
 	Items    yamlfile.Node `yaml:"items" as:"parts" doc:"a part of the local item or a rule for each field of the pact's items; default: all of them, with the same names"`
 	// For consent.
-	OptOut bool          `yaml:"opt_out" doc:"the consent is a local boolean in which true means unsubscribed. False is read as empty, but a change from true to false is an opt-in"`
+	OptOut bool          `yaml:"opt_out" doc:"the consent is a local boolean in which true means unsubscribed. False is read as empty, so clearing it is no opt-in"`
 	Empty  yamlfile.Node `yaml:"empty" as:"scalar" doc:"local value, or list of values, that means that no consent is recorded; the first is written, also to a new record without consent"`
 	// For single values.
+	Seed     bool          `yaml:"seed" doc:"with direction send: send the value only with a record that this system adds, and let it replace no value elsewhere; default false"`
 	Via      string        `yaml:"via" as:"via" doc:"transition: change the status step by step along the workflow instead of setting it; intermediate statuses are not sent"`
 	Workflow yamlfile.Node `yaml:"workflow" as:"statuses" doc:"for via: the statuses that may follow each local status; transitions that the system reports take precedence"`
 	Debounce yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stay unchanged before it is sent, from 1s to 1h; also delays sharing a new record"`
@@ -182,7 +185,7 @@ const (
 
 var automationValues = []model.AutomationPolicy{model.AutomationShare, model.AutomationLocal, model.AutomationRevert}
 
-var roleValues = []model.Role{model.RoleDesk, model.RoleProvider, model.RoleTeam, model.RoleCustomer, model.RoleUpstream, model.RoleTracker}
+var roleValues = []model.Role{model.RoleDesk, model.RoleProvider, model.RoleTeam, model.RoleCustomer, model.RoleUpstream, model.RoleTracker, model.RoleBusy}
 
 var outOfScopeValues = []string{outOfScopeDetach, outOfScopeKeep}
 

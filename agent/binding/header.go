@@ -81,7 +81,7 @@ func readHeader(filename string, src []byte, connectors []string) (*Header, []Fi
 	match := in.Match.AsText()
 	h.matchSource = strings.TrimSpace(match)
 	if in.Role != "" && !slices.Contains(roleValues, h.role) {
-		doc.Fail("binding.invalid", "/role", "use desk, provider, team, customer, upstream or tracker", "invalid value %q for role", in.Role)
+		doc.Fail("binding.invalid", "/role", "use desk, provider, team, customer, upstream, tracker or busy", "invalid value %q for role", in.Role)
 	}
 	h.compileMatch = sync.OnceValues(func() (*expr.Program, error) { return expr.CompileCondition(cmp.Or(match, "true"), "match") })
 	if c := in.System.Connector; c != "" && connectors != nil && !slices.Contains(connectors, c) {

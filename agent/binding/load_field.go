@@ -152,6 +152,8 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	l.createMissing(n, r, in)
 	l.via(n, r, in)
 	loadDebounce(r, in)
+	loadInForce(l, r, in)
+	loadSeed(n, r, in)
 	loadSafetyStock(n, r, in)
 	l.checkNumberOrURL(n, r)
 	l.b.fields[f.Name] = r

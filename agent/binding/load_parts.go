@@ -37,6 +37,7 @@ func checkTypedKeys(n yamlfile.Node, t pact.FieldType) bool {
 		applies    bool
 	}{
 		{"currency", "money", t == pact.TypeMoney},
+		{"in_force", "money", t == pact.TypeMoney},
 		{"parts", "money and addresses", t == pact.TypeMoney || t == pact.TypeAddress},
 		{"items", "items", t == pact.TypeItems},
 		{"fallback", "people", t == pact.TypePerson},

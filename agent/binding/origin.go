@@ -192,3 +192,6 @@ func foldLabel(text string) string {
 		return unicode.ToLower(r)
 	}, norm.NFKD.String(text))
 }
+
+// SharesOnlyNew returns the key only_new.
+func SharesOnlyNew(h *Header) bool { return h.keys.OnlyNew }

@@ -45,7 +45,8 @@ func (s *site) loadBinding(rules string, schema ...connectors.FieldSchema) {
 		s.w.t.Fatal(findings)
 	}
 	sys := s.cfg.Systems["desk"]
-	sys.Binding = b.ForSystem(connectors.Schema{Fields: schema}, sys.Capabilities)
+	b = b.ForSystem(connectors.Schema{Fields: schema}, sys.Capabilities)
+	sys.Binding, sys.Derived = b, binding.Derived(b)
 	s.cfg.Systems["desk"] = sys
 }
 

@@ -279,8 +279,8 @@ func TestOptOutBoolean(t *testing.T) {
 		want(subscribed, false)
 		mailer.setAnn("consent", unsubscribed)
 		want(unsubscribed, true)
-		crm.setAnn("opted_out", value.Bool(false))
-		want(subscribed, false)
+		crm.setAnn("opted_out", value.Bool(false)) // as by an import, or to correct a mistake
+		want(unsubscribed, true)
 	})
 }
 

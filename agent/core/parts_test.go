@@ -29,6 +29,9 @@ fields:
   title: {type: text}
   consent: {type: consent}
   price: {type: money}
+  sale_price: {type: money}
+  sale_starts: {type: datetime}
+  sale_ends: {type: datetime}
   address: {type: address}
   guests: {type: items, key: [name], fields: {name: {type: text}, role: {type: text}, reply: {type: text}}}
 `
@@ -38,7 +41,8 @@ func (w *world) newContactSystem(caps connectors.Capabilities) *memory.System {
 	var schema []connectors.FieldSchema
 	for kind, names := range map[connectors.FieldKind]string{
 		connectors.FieldText: "email backup title consent city", connectors.FieldBool: "opted_out", connectors.FieldNumber: "amount",
-		connectors.FieldMoney: "price", connectors.FieldAddress: "address", connectors.FieldItems: "guests", connectors.FieldRef: "parent",
+		connectors.FieldTime:  "sale_starts sale_ends",
+		connectors.FieldMoney: "price sale_price", connectors.FieldAddress: "address", connectors.FieldItems: "guests", connectors.FieldRef: "parent",
 	} {
 		for name := range strings.FieldsSeq(names) {
 			schema = append(schema, connectors.FieldSchema{Name: name, Kind: kind})

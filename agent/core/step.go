@@ -278,6 +278,9 @@ func handleWoken(t *txn.Txn, e event.Woken) error {
 		if err := scan.AdvanceDue(t, system); err != nil {
 			return err
 		}
+		if err := waits.EnqueueScheduled(t, system); err != nil {
+			return err
+		}
 		if err := waits.ForgetRetries(t, system); err != nil {
 			return err
 		}

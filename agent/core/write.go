@@ -56,14 +56,14 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 // loseResult handles an open write whose result the core will not process, because the agent has restarted or the binding was
 // removed. A write that was in flight is in doubt from then on. Two kinds of writes are simply dropped, because the agent plans
 // them again if they are still needed. One deletes a duplicate, which a create has left by taking effect after its retry. The
-// other writes an unsubscribe, such as a contact's opt-out from e-mail, to a local record that is not linked.
+// other writes an unsubscribe, such as a contact's opt-out from e-mail, to a local record that does not sync.
 func loseResult(t *txn.Txn, system string, in *plan.Intent) error {
 	switch {
 	case in.DeletesDuplicate():
 		// If the duplicate still exists, its next read deletes it again.
 		return intents.Delete(t, system, in)
 	case in.UnsubscribesUnlinked():
-		return cmp.Or(intents.Delete(t, system, in), waits.EnqueueRecord(t, system, in.Record))
+		return cmp.Or(intents.Delete(t, system, in), waits.EnqueueRecord(t, system, in.Record), waits.EnqueueKey(t, system, in.Key))
 	case in.AwaitsDriver():
 		return intents.MarkInDoubt(t, system, in)
 	}

@@ -215,6 +215,7 @@ func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) m
 		SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(b), SchemaPending: schema == nil,
 		Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(), OnAutomation: b.OnAutomation(),
 		KeepOutOfScope: binding.KeepsOutOfScope(b), ShareNumber: b.SharesNumber(), Manual: b.Manual(), Excludes: excludes,
+		Seeds: binding.Seeds(b), OnlyNew: binding.SharesOnlyNew(&b.Header),
 		HasMatch: b.Match() != "", ReadOnly: !writable || binding.IsOnlyRead(b, &caps),
 		ChildrenFollow: binding.SharesChildren(b), HideRequester: binding.HidesRequester(b),
 		Commands: notes.TakesCommands(caps, b.Notes()), LinkFrom: b.Notes().LinkFrom, CommentMark: binding.CommentMark(b), Derived: binding.Derived(b),

@@ -72,7 +72,7 @@ func templatesFor(spec connectors.Spec, kind string) (names []string) {
 		return []string{"mirror", "copy-from", "copy-to"}
 	}
 	for _, t := range setup.Templates() {
-		if t.Name != "busy-from" {
+		if !strings.HasPrefix(t.Name, "busy-") {
 			names = append(names, t.Name)
 		}
 	}

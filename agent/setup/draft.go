@@ -57,6 +57,8 @@ type DraftOptions struct {
 	SyncWith string
 	// OtherTypes are the record types of the site's other system in the pact, if that is known.
 	OtherTypes []crdt.Type
+	// ToChat means that the pact's other side is a chat of this agent.
+	ToChat bool
 	// WithinCompany means that the pact's other side is a system of this agent and this company too.
 	WithinCompany bool
 	// OtherCompany is the company that owns that system, if the two systems belong to different companies.
@@ -243,6 +245,7 @@ type Draft struct {
 	rules, printed ruletree.File
 
 	files     fileFacts
+	taxation  connectors.Taxation
 	headers   []*binding.Header
 	headerErr error // why one is missing
 }

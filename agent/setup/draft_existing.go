@@ -2,6 +2,7 @@ package setup
 
 import (
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/ruletree"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -11,6 +12,9 @@ import (
 func (d *Source) addChoices(file ruletree.File, p *pact.Pact) error {
 	if d.opts.SyncWith != "" {
 		file.SetKey("sync_with", []string{d.opts.SyncWith})
+	}
+	if d.opts.ToChat && d.opts.Label+d.opts.Match == "" && d.template.direction == mapping.Send { // with a condition, an old record may be news
+		file.SetKey("only_new", true)
 	}
 	if d.opts.PassThrough != nil && !d.Spec.WriteOnly {
 		file.SetKey("pass_through", *d.opts.PassThrough)

@@ -129,6 +129,8 @@ func (d *Source) applyOptions(ctx context.Context, out *Draft, schema connectors
 		return err
 	}
 	addLinkRule(d, out, p)
+	addPriceInForce(d, out, p)
+	readTaxation(ctx, d, out, p)
 	if err := d.applyTemplate(out, p); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
@@ -28,7 +29,7 @@ func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
 	switch {
 	case t.forTickets && e.kind != builtin.Ticket:
 		return optionErrorf("template", "%s works only for tickets", t.Name)
-	case t.Name == "busy-from" && e.kind != "event":
+	case strings.HasPrefix(t.Name, "busy-") && e.kind != "event":
 		return optionErrorf("template", "busy times work only for calendars")
 	case t.perPartner && e.partner == "":
 		return optionErrorf("template", "%s needs a sync with one partner, because all members of a sync see all its records", t.Name)
@@ -227,9 +228,31 @@ func (e *templateEditor) shareNone() {
 	}
 }
 
+// busyPrefix begins the UID of a busy copy. With the original's UID, a server would put a later invitation into the copy.
+const busyPrefix = "entente-busy-"
+
+// blockBusyTimes makes the binding of a calendar that gets busy copies. If it has the original event too, it gets no copy.
+func (e *templateEditor) blockBusyTimes() {
+	e.SetKey("role", string(model.RoleBusy))
+	e.SetKey("match", "false")
+	e.SetKey("share_restricted", true) // a user may mark a copy as private
+	e.SetRule("uid", yamlfile.Line{
+		{Key: "field", Value: "uid"},
+		{Key: "read", Value: fmt.Sprintf("it.value.startsWith(%q) ? it.value.substring(%d) : it.value", busyPrefix, len(busyPrefix))},
+		{Key: "write", Value: fmt.Sprintf("%q + it", busyPrefix)},
+	})
+}
+
 // shareBusyTimes lets each event leave as "Busy", with nothing but its times. Private events leave too, because their
-// times would otherwise look free.
+// times would otherwise look free. Free events stay, and so do busy copies. The copy of an event that becomes free is canceled.
 func (e *templateEditor) shareBusyTimes() {
+	if !e.hasMatch {
+		e.SetKey("match", fmt.Sprintf("it.free != true && !it.uid.startsWith(%q)", busyPrefix))
+		e.SetKey("on_out_of_scope", "keep")
+	}
+	e.SetRule("status", yamlfile.Line{
+		{Key: "field", Value: "status"}, {Key: "read", Value: `record.free == true ? dyn("canceled") : has(it.value) ? dyn(it.value) : null`},
+	})
 	title := yamlfile.Line{{Key: "field", Value: "title"}, {Key: "read", Value: `has(it.value) ? dyn("Busy") : null`}}
 	e.SetRule("title", title)
 	e.SetInRule("exceptions", title, "items", "title")

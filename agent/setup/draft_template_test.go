@@ -63,7 +63,7 @@ func TestTeamSendsItsOwnWordsForTheStatus(t *testing.T) {
 
 // ticketTemplates returns all templates but the one for calendars.
 func ticketTemplates() []setup.Template {
-	return slices.DeleteFunc(setup.Templates(), func(t setup.Template) bool { return t.Name == "busy-from" })
+	return slices.DeleteFunc(setup.Templates(), func(t setup.Template) bool { return strings.HasPrefix(t.Name, "busy-") })
 }
 
 func TestEveryTemplateFitsEveryTicketSystem(t *testing.T) {

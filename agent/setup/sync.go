@@ -102,6 +102,7 @@ func (c *proposal) chooseTerms(ctx context.Context) error {
 		}
 	}
 	for i, one := range c.sides {
+		one.opts.ToChat = len(c.sides) == 2 && isChat(c.sides[1-i].spec)
 		if c.terms != nil && len(c.terms.Members) == 1 && (i > 0 || len(c.bindingsOfPact()) > 0) {
 			one.opts.Role = c.other()
 		}
@@ -280,7 +281,7 @@ func (c *proposal) generateFiles(ctx context.Context) error {
 		return nil
 	}
 	for _, name := range c.sides[0].otherPacts(c.files, c.terms.Name) {
-		if slices.Contains(c.sides[1].otherPacts(c.files, c.terms.Name), name) {
+		if slices.Contains(c.sides[1].otherPacts(c.files, c.terms.Name), name) && !reversesBusyTimes(c, name) {
 			format := "these records already sync in %s, and a second sync would duplicate them; change or remove that one"
 			if waiting, _ := waitingBindings(c.files, string(name)); len(waiting) > 0 {
 				format = "you have begun to set up %s for these records; continue that setup, or discard it"
@@ -289,9 +290,18 @@ func (c *proposal) generateFiles(ctx context.Context) error {
 			return nil
 		}
 	}
+	checkTaxation(c)
 	checkOwners(c, others)
 	checkPassing(c, others)
 	return nil
+}
+
+// reversesBusyTimes reports whether the new sync and another pact block times in opposite directions. Neither copies the other's copies.
+func reversesBusyTimes(c *proposal, other crdt.Pact) bool {
+	isBusy := func(h *binding.Header) bool { return h.Role() == model.RoleBusy }
+	blocked := lists.Find(lists.FilterBy(c.files.Bindings, (*binding.Header).Pact, other), isBusy)
+	i := slices.IndexFunc(c.sides, func(one *side) bool { return isBusy(one.file.headers[0]) })
+	return blocked != nil && i >= 0 && !config.SharesRecords(c.sides[i].spec, c.sides[i].file.headers[0], blocked)
 }
 
 // otherPacts returns the other pacts that sync records of a side.

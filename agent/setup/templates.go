@@ -71,6 +71,10 @@ func Templates() []Template {
 			Name: "busy-from", Summary: "a calendar: share only the times of its events, and receive nothing", direction: mapping.Send,
 			apply: (*templateEditor).shareBusyTimes,
 		},
+		{
+			Name: "busy-to", Summary: "a calendar: block the times of the other side's events, and leave your own events alone", sharesNone: true,
+			direction: mapping.Receive, apply: (*templateEditor).blockBusyTimes,
+		},
 		{Name: "track-from", Summary: "an upstream tracker: share the labeled issues, and receive nothing", forTickets: true, apply: (*templateEditor).trackFrom},
 		{Name: "track-to", Summary: "follow the upstream issues, and share nothing", forTickets: true, sharesNone: true, apply: (*templateEditor).trackTo},
 		{
@@ -94,7 +98,8 @@ func Templates() []Template {
 func Counterpart(theirs string) string {
 	return map[string]string{
 		"provider": "customer", "customer": "provider", "escalate-from": "escalate-to", "escalate-to": "escalate-from",
-		"copy-from": "copy-to", "busy-from": "copy-to", "copy-to": "copy-from", "mirror": "mirror", "track-from": "track-to", "track-to": "track-from",
+		"copy-from": "copy-to", "copy-to": "copy-from", "busy-from": "busy-to", "busy-to": "busy-from",
+		"mirror": "mirror", "track-from": "track-to", "track-to": "track-from",
 		"track-linked-from": "track-linked-to", "track-linked-to": "track-linked-from",
 	}[theirs]
 }

@@ -193,7 +193,7 @@ func TestDailyLimit(t *testing.T) {
 	}
 	wantError(t, readAll(o, connectors.PriorityBackfill), connectors.ClassThrottled, "", "reserved")
 	read(t, o, key)
-	wantError(t, readAll(o, connectors.PriorityLive), connectors.ClassThrottled, "", "used up")
+	wantError(t, readAll(o, connectors.PriorityLive), connectors.ClassThrottled, "", "other integrations")
 	if e := wantError(t, readAll(org.open(Scope{}), connectors.PriorityLive), connectors.ClassThrottled, "", ""); e.RetryAfter < time.Minute {
 		t.Errorf("RetryAfter is %s after REQUEST_LIMIT_EXCEEDED", e.RetryAfter)
 	}

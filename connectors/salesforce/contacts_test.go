@@ -59,9 +59,10 @@ func TestDuplicateRules(t *testing.T) {
 		block         bool
 		hint          string // empty if the record is saved
 	}{
-		{name: "alert"},
-		{name: "alert with hold", setting: holdDuplicates, hint: "set scope.duplicate_alerts to save"},
-		{name: "block", block: true, hint: "exempt the agent's user"},
+		{name: "alert", hint: "set scope.duplicate_alerts to save"},
+		{name: "alert with save", setting: saveDuplicates},
+		{name: "alert with hold", setting: "hold", hint: "set scope.duplicate_alerts to save"},
+		{name: "block", setting: saveDuplicates, block: true, hint: "exempt the agent's user"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			org := newTestOrg(t, -1)

@@ -135,6 +135,9 @@ func newMetadata(d description, scope Scope) *metadata {
 			m.fields[f.Name] = f
 		}
 	}
+	for name, f := range m.fields { // with state and country picklists, any other text than a listed name is refused
+		f.CountryName = strings.HasSuffix(name, "Country") && m.columns[name+"Code"] != nil
+	}
 	return m
 }
 

@@ -18,6 +18,9 @@ const quotaRetry = 10 * time.Minute
 
 const codeConverted = "CANNOT_UPDATE_CONVERTED_LEAD"
 
+// liveReserve is the part of the daily limit that Entente never uses, so that the org's other integrations keep working.
+const liveReserve = 0.1
+
 // readQuota parses "Sforce-Limit-Info: api-usage=25/5000; per-app-api-usage=...".
 func readQuota(h http.Header) (connectors.Quota, bool) {
 	for part := range strings.FieldsFuncSeq(h.Get("Sforce-Limit-Info"), func(r rune) bool { return r == ';' || r == ',' }) {

@@ -202,9 +202,11 @@ func (o *people) read(ctx context.Context, x *personIndex, keys []connectors.Key
 		case p != nil:
 			results[key] = connectors.ReadResult{Err: connectors.MovedOut(o.env.Name, op, "now part of "+p.rows[0].id()+", which has the same address")}
 		case deleted != nil:
-			results[key] = connectors.ReadResult{Record: connectors.Record{
-				Key: key, Deleted: true, Created: x.rows[string(key)].time("CreatedDate"), Updated: deleted.time("LastModifiedDate"),
-			}}
+			rec := connectors.Record{Key: key, Deleted: true, Created: x.rows[string(key)].time("CreatedDate"), Updated: deleted.time("LastModifiedDate")}
+			if deleted.isOptedOut() && sel.HasField(fieldOptOut) { // it may be the reason for the delete, and newer than the last poll
+				rec.Fields = map[string]value.Value{fieldOptOut: value.Bool(true)}
+			}
+			results[key] = connectors.ReadResult{Record: rec}
 		}
 	}
 	for part, some := range found {
@@ -266,7 +268,7 @@ func (o *people) complete(rec *connectors.Record, p *person, foreign []string) {
 // setOptOut gives rec the opt-out of any of a person's rows.
 //
 // An opt-out does not pass to an existing Contact when a Lead is converted, nor to the other rows when one is deleted. It
-// still counts until the person is edited. From then on the field is null, because false would look like an opt-in.
+// still counts until the person is edited. From then on the field is null, because the agent would otherwise set the opt-out again.
 // https://help.salesforce.com/s/articleView?id=sales.lead_conversion_mapping.htm
 func setOptOut(rec *connectors.Record, p *person) {
 	optedOut, former := lists.Filter(p.rows, row.isOptedOut), lists.Filter(p.former, row.isOptedOut)

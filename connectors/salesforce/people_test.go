@@ -208,6 +208,22 @@ func TestRowsWithOneAddress(t *testing.T) {
 	o.wantStored("IsDeleted", value.Bool(true), second, third)
 }
 
+func TestColleaguesWithOneAddressShareOnlyTheOptOut(t *testing.T) {
+	o := newPeopleOrg(t, "")
+	first, initial := o.add("Contact", fields{fieldFirstName: "Ann"}), o.add("Lead", fields{fieldFirstName: "A."})
+	brother, colleague := o.add("Contact", fields{fieldFirstName: "Al"}), o.add("Contact", fields{fieldFirstName: "Ann", fieldLastName: "Berg"})
+	o.put(updating(first, values{fieldOptOut: value.Bool(true)}))
+	o.wantStored(fieldOptOut, value.Bool(true), first, initial, brother, colleague)
+	o.put(updating(first, values{fieldEmail: value.Text("ann@example.net")}))
+	o.wantStored(fieldEmail, value.Text("ann@example.net"), first, initial)
+	o.wantStored(fieldEmail, value.Text(ann), brother, colleague)
+	o.put(connectors.Write{Kind: connectors.WriteDelete, Key: brother})
+	o.wantStored(fieldEmail, value.Text(ann), colleague)
+	if o.get(colleague).Deleted {
+		t.Error("the colleague was deleted too")
+	}
+}
+
 func TestOptOutOfConvertedLeadIsNoOptIn(t *testing.T) {
 	o := newPeopleOrg(t, "")
 	lead, contact := o.add("Lead", fields{fieldOptOut: true}), o.add("Contact", nil)

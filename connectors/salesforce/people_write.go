@@ -2,6 +2,7 @@ package salesforce
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,8 +20,8 @@ type rowWrite struct {
 	result *connectors.WriteResult
 }
 
-// Write implements connectors.Sink. A person's first row gets all fields that it has. The other rows get the address, so
-// that they stay one person, and the opt-out. A delete removes all rows.
+// Write implements connectors.Sink. A person's first row gets all fields that it has. The other rows get the opt-out.
+// If they have the same name, they also get a new address, so that they stay one person, and a delete removes them too.
 func (o *people) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
 	results := make([]connectors.WriteResult, len(ws))
 	for start := 0; start < len(ws); start += batchSize {
@@ -115,13 +116,14 @@ func (o *people) plan(ctx context.Context, x *personIndex, w connectors.Write, o
 	}
 	for _, r := range p.rows[1:] {
 		fields := map[string]value.Value{}
-		if v, set := w.Fields[fieldEmail]; set && addressOf(w) != r.address() && !v.IsNull() {
+		isSame := r.hasNameOf(p.rows[0])
+		if v, set := w.Fields[fieldEmail]; set && isSame && addressOf(w) != r.address() && !v.IsNull() {
 			fields[fieldEmail] = v
 		}
 		if v, set := w.Fields[fieldOptOut]; set && v.AsBool() != r.isOptedOut() {
 			fields[fieldOptOut] = v
 		}
-		if len(fields) > 0 || w.Kind == connectors.WriteDelete {
+		if len(fields) > 0 || w.Kind == connectors.WriteDelete && isSame {
 			others = append(others, rowWrite{part: o.partOf(r.key()), write: connectors.Write{Kind: w.Kind, Key: r.key(), Fields: fields, Quiet: w.Quiet}})
 		}
 	}
@@ -233,20 +235,24 @@ func (o *people) setMembers(ctx context.Context, records []*connectors.Record, r
 	return nil
 }
 
-// resolveMember replaces the key of a person in the fields of a campaign member with the id of the person's first row.
-func (o *people) resolveMember(ctx context.Context, fields map[string]value.Value) error {
-	key := connectors.Key(fields[fieldMemberContact].AsText())
-	x, err := o.index(ctx, nil, []connectors.Key{key})
+// resolveMembers returns writes of campaign members in which the key of each person is replaced by the id of the person's first row.
+func (o *people) resolveMembers(ctx context.Context, ws []connectors.Write) ([]connectors.Write, error) {
+	keyOf := func(w connectors.Write) connectors.Key { return connectors.Key(w.Fields[fieldMemberContact].AsText()) }
+	x, err := o.index(ctx, nil, lists.Map(ws, keyOf))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	switch p := x.personOf(key); {
-	case p == nil: // Salesforce explains what is wrong with the id
-	case p.rows[0].isLead():
-		delete(fields, fieldMemberContact)
-		fields[fieldMemberLead] = value.Text(p.rows[0].id())
-	default:
-		fields[fieldMemberContact] = value.Text(p.rows[0].id())
-	}
-	return nil
+	return lists.Map(ws, func(w connectors.Write) connectors.Write {
+		p := x.personOf(keyOf(w))
+		if p == nil { // Salesforce explains what is wrong with the id
+			return w
+		}
+		w.Fields = maps.Clone(w.Fields)
+		if delete(w.Fields, fieldMemberContact); p.rows[0].isLead() {
+			w.Fields[fieldMemberLead] = value.Text(p.rows[0].id())
+		} else {
+			w.Fields[fieldMemberContact] = value.Text(p.rows[0].id())
+		}
+		return w
+	}), nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -20,6 +21,8 @@ const (
 
 	fieldEmail     = "Email"
 	fieldOptOut    = "HasOptedOutOfEmail"
+	fieldFirstName = "FirstName"
+	fieldLastName  = "LastName"
 	fieldCompany   = "Company"
 	fieldAccount   = "AccountId"
 	fieldConverted = "ConvertedContactId"
@@ -49,6 +52,18 @@ func (r row) isLead() bool { return strings.HasPrefix(r.id(), leadPrefix) }
 func (r row) isLive() bool { return !r.is("IsDeleted") && !r.is("IsConverted") }
 
 func (r row) isOptedOut() bool { return r.is(fieldOptOut) }
+
+// hasNameOf reports whether two rows are clearly the same human, and do not merely share an address such as info@example.org. Their
+// last names must be equal. A first name may be missing or abbreviated.
+func (r row) hasNameOf(other row) bool {
+	first := func(r row) string { return strings.ToLower(strings.TrimSpace(r.text(fieldFirstName))) }
+	abbreviates := func(short, full string) bool {
+		initial := strings.TrimSuffix(short, ".")
+		return short == full || utf8.RuneCountInString(initial) <= 1 && strings.HasPrefix(full, initial)
+	}
+	return strings.EqualFold(r.text(fieldLastName), other.text(fieldLastName)) &&
+		(abbreviates(first(r), first(other)) || abbreviates(first(other), first(r)))
+}
 
 // next returns the id of the row into which r was merged or converted, or "".
 func (r row) next() string { return cmp.Or(r.text(fieldMaster), r.text(fieldConverted)) }
@@ -141,7 +156,7 @@ func (o *people) queryPeople(ctx context.Context, sel *connectors.Selection, ids
 	add := func(part *object, m *metadata, column string, texts []string) {
 		if len(texts) > 0 && m.columns[column] != nil {
 			columns := m.existing("Id", "IsDeleted", "IsConverted", "CreatedDate", "LastModifiedDate",
-				fieldMaster, fieldConverted, fieldEmail, fieldOptOut, part.scope.ExternalIDField)
+				fieldMaster, fieldConverted, fieldEmail, fieldOptOut, fieldFirstName, fieldLastName, part.scope.ExternalIDField)
 			if sel != nil {
 				columns = lists.SortedSet(append(columns, o.readerOf(part, m, *sel).columns()...))
 			}

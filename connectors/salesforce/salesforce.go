@@ -73,14 +73,14 @@ type Scope struct {
 	PublicFiles     bool     `yaml:"public_files" doc:"without Experience Cloud, treat the files of users as public; default false"`
 	NotProvided     []string `yaml:"not_provided" doc:"required text fields, such as LastName, in which the text [not provided] stands for an empty value"`
 	Queue           string   `yaml:"queue" doc:"id of the queue that gets a record when its Owner is cleared; default: Entente's user"`
-	DuplicateAlerts string   `yaml:"duplicate_alerts" enum:"save,hold" doc:"what happens to a record for which a duplicate rule with the action Allow shows an alert; default save"`
+	DuplicateAlerts string   `yaml:"duplicate_alerts" enum:"save,hold" doc:"what happens to a record for which a duplicate rule with the action Allow shows an alert; default: a new record is held, and an edit is saved"`
 }
 
 const (
 	apiPath = "services/data/v62.0/"
 
-	// holdDuplicates is the value of Scope.DuplicateAlerts that does not accept alerts.
-	holdDuplicates = "hold"
+	// saveDuplicates is the value of Scope.DuplicateAlerts that accepts all alerts.
+	saveDuplicates = "save"
 
 	// newContacts is the value of Scope.NewPeople that creates no leads.
 	newContacts = "contact"
@@ -171,7 +171,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	cache.SetTTL(metadataTTL, env.Now, &c.self, &c.users, &c.userIDs)
 	var err error
 	c.Client, err = httpx.New(httpx.Config{
-		Env: env, Classify: classify, ReadQuota: readQuota, MaxBodyBytes: maxResponseBytes,
+		Env: env, Classify: classify, ReadQuota: readQuota, LiveReserve: liveReserve, MaxBodyBytes: maxResponseBytes,
 		Header: http.Header{"Sforce-Call-Options": {"client=" + c.clientName}},
 	})
 	if err != nil {

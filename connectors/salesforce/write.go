@@ -68,6 +68,12 @@ func (o *object) writeChunk(ctx context.Context, ws []connectors.Write, results 
 	if err != nil {
 		return err
 	}
+	resolved := ws
+	if o.members != nil {
+		if resolved, err = o.members.resolveMembers(ctx, ws); err != nil {
+			return err
+		}
+	}
 	var endpoints []endpoint
 	groups := map[endpoint][]operation{}
 	for i, w := range ws {
@@ -75,7 +81,7 @@ func (o *object) writeChunk(ctx context.Context, ws []connectors.Write, results 
 			results[i].Err = o.NotFound(w.Kind.String(), "the record does not exist or is outside the scope")
 			continue
 		}
-		op, err := o.prepare(ctx, m, w)
+		op, err := o.prepare(ctx, m, resolved[i])
 		if err != nil {
 			results[i].Err = connectors.NotWritten(err)
 			continue
@@ -151,11 +157,6 @@ func (o *object) prepareRecord(ctx context.Context, m *metadata, w connectors.Wr
 	var err error
 	if w.Fields, err = o.resolveNames(ctx, m, w); err != nil {
 		return op, err
-	}
-	if o.members != nil {
-		if err := o.members.resolveMember(ctx, w.Fields); err != nil {
-			return op, err
-		}
 	}
 	if create {
 		if w.Fields, err = o.withScope(ctx, m, w.Fields); err != nil {
@@ -264,10 +265,15 @@ func collectionRequest(ops []operation) httpx.Request {
 	return r
 }
 
+// acceptsAlerts reports whether a write is saved although a duplicate rule shows an alert. By default, only a new record waits.
+func (o *object) acceptsAlerts(kind connectors.WriteKind) bool {
+	return o.scope.DuplicateAlerts == saveDuplicates || o.scope.DuplicateAlerts == "" && kind != connectors.WriteCreate
+}
+
 // send performs operations with the same endpoint and sets their results.
 func (o *object) send(ctx context.Context, m *metadata, ops []operation) {
 	r := collectionRequest(ops)
-	if o.scope.DuplicateAlerts != holdDuplicates {
+	if o.acceptsAlerts(ops[0].write.Kind) {
 		// This stands for a user who saves despite an alert. A rule with the action Block still applies.
 		// https://developer.salesforce.com/docs/atlas.en-us.api_rest.meta/api_rest/headers_duplicaterules.htm
 		r.Header.Set("Sforce-Duplicate-Rule-Header", "allowSave=true")
@@ -323,7 +329,7 @@ func (o *object) rejection(m *metadata, op operation, errs []apiError) error {
 	}
 	if len(errs) > 0 && errs[0].code() == "DUPLICATES_DETECTED" {
 		e.Hint = "A duplicate rule blocks this record, which scope.duplicate_alerts cannot override. Link or merge the records, or exempt the agent's user from the rule."
-		if o.scope.DuplicateAlerts == holdDuplicates {
+		if o.scope.DuplicateAlerts != saveDuplicates {
 			e.Hint = "A duplicate rule matches this record. Link or merge the records, or set scope.duplicate_alerts to save, which applies if the rule's action is Allow."
 		}
 	}

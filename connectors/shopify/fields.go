@@ -158,7 +158,7 @@ func addressField(name, path, writePath string) schema.Field {
 		case v.IsNull():
 			return nil, nil
 		case !countryPattern.MatchString(a.Country):
-			return nil, errors.New("the country must be an ISO 3166-1 code of two capital letters")
+			return nil, errors.New("the country is unknown; enter its English name or its code of two letters")
 		}
 		space := strings.LastIndexByte(a.Name, ' ')
 		return node{

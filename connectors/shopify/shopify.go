@@ -167,6 +167,18 @@ func (c *connection) Tenant(ctx context.Context) (connectors.Tenant, error) {
 	return connectors.Tenant{ID: text(resp.data, "shop", "id"), Name: text(resp.data, "shop", "name")}, nil
 }
 
+// ReadTaxation implements connectors.TaxReader.
+func (c *connection) ReadTaxation(ctx context.Context) (connectors.Taxation, error) {
+	resp, err := c.call(ctx, request{op: "read the store's tax setting", query: `query Taxes { shop { taxesIncluded } }`})
+	if err != nil {
+		return connectors.Untaxed, err
+	}
+	if shop, _ := resp.data["shop"].(node); shop["taxesIncluded"] == true {
+		return connectors.GrossPrices, nil
+	}
+	return connectors.NetPrices, nil
+}
+
 func (c *connection) loadCurrency(ctx context.Context) (string, error) {
 	r := request{op: "read the store", query: `query Shop { shop { currencyCode } }`}
 	resp, err := c.call(ctx, r)

@@ -2,11 +2,23 @@ package stripe
 
 import "github.com/entente-sync/entente/connectors"
 
+// variantBinding treats a product as a whole offer, which is a store's product together with one of its variants.
 const variantBinding = `match: 'it.sku != null'  # the SKU is in the product's metadata
 fields:
   sku: sku
-  title: name
-  price: price           # the default price
+  price: {field: price, in_force: true}  # the default price is what a buyer pays now
+  title: {field: name, direction: send, seed: true}  # names a store's copy of a product that is new in Stripe
+  product:  # names a product that Entente creates, until somebody renames it in Stripe
+    field: default_name
+    direction: receive
+    write: >-
+      linked.product.title == null ? record.title :
+      record.title == null || record.title == linked.product.title ? linked.product.title :
+      linked.product.title + " - " + record.title
+  availability:  # a draft or archived product is not on sale
+    field: active
+    direction: receive
+    write: 'linked.product.status == null || linked.product.status == "active"'
 tests:
   - name: a product with a SKU is a variant
     local: {sku: MUG-1, name: Mug, price: {amount: "12.50", currency: USD}}

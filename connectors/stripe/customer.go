@@ -23,8 +23,8 @@ type customers struct{ writable }
 
 func newCustomers(c *connection, o Options) *customers {
 	const maxName = 256
-	first := paramField("first_name", metadataParam(firstNameKey), maxName/2-1, func(n node) string { return splitName(n)[0] })
-	last := paramField("last_name", metadataParam(lastNameKey), maxName/2, func(n node) string { return splitName(n)[1] })
+	first := paramField("first_name", metadataParam(firstNameKey), maxName/2-1, namePart(0))
+	last := paramField("last_name", metadataParam(lastNameKey), maxName/2, namePart(1))
 	return &customers{newWritable(resource{
 		connection: c, name: typeCustomer, kind: "customer", collection: "customers",
 		events: []string{"customer.created", "customer.updated", "customer.deleted"},
@@ -36,15 +36,36 @@ func newCustomers(c *connection, o Options) *customers {
 
 func joinName(first, last string) string { return strings.TrimSpace(first + " " + last) }
 
-// splitName returns the first and the last name of a customer: those that the agent wrote if they
-// still make up the name, and otherwise the parts around its last space.
-func splitName(n node) [2]string {
+// splitName returns the first and the last name of a customer. A part that the agent has written stays while the name still begins or
+// ends with it. Otherwise the name is split at its last space, which is a guess unless it has two words.
+func splitName(n node) (parts [2]string, isGuess bool) {
 	name, first, last := strings.TrimSpace(n.text("name")), n.metadata(firstNameKey), n.metadata(lastNameKey)
 	if joinName(first, last) == name {
-		return [2]string{first, last}
+		return [2]string{first, last}, false
+	}
+	if rest, ok := strings.CutSuffix(name, " "+last); ok && last != "" {
+		return [2]string{strings.TrimSpace(rest), last}, false
+	}
+	if rest, ok := strings.CutPrefix(name, first+" "); ok && first != "" {
+		return [2]string{first, strings.TrimSpace(rest)}, false
 	}
 	space := strings.LastIndexByte(name, ' ')
-	return [2]string{strings.TrimSpace(name[:space+1]), name[space+1:]}
+	return [2]string{strings.TrimSpace(name[:space+1]), name[space+1:]}, len(strings.Fields(name)) != 2
+}
+
+func namePart(i int) func(node) string {
+	return func(n node) string {
+		parts, _ := splitName(n)
+		return parts[i]
+	}
+}
+
+// guessedFields returns connectors.Record.Guessed for a customer.
+func guessedFields(n node) []string {
+	if _, isGuess := splitName(n); isGuess {
+		return []string{"first_name", "last_name"}
+	}
+	return nil
 }
 
 func addressField() field {
@@ -115,7 +136,8 @@ func (c *customers) completeName(ctx context.Context, w connectors.Write, form u
 		if err != nil {
 			return connectors.NotWritten(err)
 		}
-		for i, part := range splitName(current) {
+		parts, _ := splitName(current)
+		for i, part := range parts {
 			if !form.Has(params[i]) {
 				form.Set(params[i], part)
 			}

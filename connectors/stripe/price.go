@@ -112,6 +112,12 @@ func (p *products) replacePrice(ctx context.Context, key connectors.Key, money v
 	if current.Equal(money) {
 		return p.update(ctx, key, form)
 	}
+	_, from, hadPrice := connectors.SplitMoney(current)
+	if _, to, ok := connectors.SplitMoney(money); ok && hadPrice && from != to {
+		e := p.Rejected("change price", fieldPrice, "the product's price in Stripe is in "+from+", and the new price is in "+to+"; amounts are never converted")
+		e.Hint = "give the product a default price in " + to + " in Stripe's Dashboard, or skip the change to keep both prices"
+		return nil, e
+	}
 	marked, err := p.markPrice(ctx, key, old, money)
 	if err != nil {
 		return nil, priceError(err)

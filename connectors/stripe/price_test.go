@@ -167,6 +167,13 @@ func TestOtherPricesStayActive(t *testing.T) {
 	}
 }
 
+func TestPriceInAnotherCurrencyIsRefused(t *testing.T) {
+	a := newAccount(t, validated)
+	key := a.productWith("currency=eur&unit_amount=2500")
+	wantError(t, a.update(typeProduct, key, values{fieldPrice: money("32 USD")}), connectors.ClassInvalid, fieldPrice, "never converted")
+	a.wantFields(typeProduct, key, values{fieldPrice: money("25 EUR")})
+}
+
 func TestPricesWithoutOneAmount(t *testing.T) {
 	for reason, price := range map[string]string{
 		"tiered":           "currency=usd&billing_scheme=tiered&recurring[interval]=month",

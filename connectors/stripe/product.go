@@ -17,6 +17,8 @@ const (
 	fieldPrice = "price"
 	// untitledKey is the metadata key of the name that the agent gave to a product without one.
 	untitledKey = ownMetadata + "untitled"
+	// defaultNameKey is the metadata key of the field default_name.
+	defaultNameKey = ownMetadata + "default_name"
 	// newPriceParam holds the price of a new product.
 	newPriceParam = "default_price_data"
 )
@@ -37,6 +39,8 @@ func newProducts(c *connection, o Options) *products {
 		}
 		return n.text("name")
 	})
+	defaultName := metadataField("default_name", defaultNameKey)
+	defaultName.MaxLength = maxName
 	sku := metadataField("sku", o.SKUKey)
 	sku.MaxLength = 0 // a key must be rejected and not shortened
 	price := field{
@@ -55,7 +59,7 @@ func newProducts(c *connection, o Options) *products {
 	return &products{skuKey: o.SKUKey, writable: newWritable(resource{
 		connection: c, name: typeProduct, kind: "product", collection: "products", expand: "default_price",
 		events: []string{"product.created", "product.updated", "product.deleted", "price.created", "price.updated"},
-		fields: allFields(o, name, sku, price, interval, textField("description", 0), textField("url", 0), boolField("active")),
+		fields: allFields(o, name, defaultName, sku, price, interval, textField("description", 0), textField("url", 0), boolField("active")),
 	})}
 }
 
@@ -77,6 +81,9 @@ func (p *products) save(ctx context.Context, w connectors.Write) (node, error) {
 		if err := p.checkSKUFree(ctx, w.Key, sku); err != nil {
 			return nil, err
 		}
+	}
+	if err := p.followDefaultName(ctx, w, form); err != nil {
+		return nil, err
 	}
 	if err := p.completeName(ctx, w, form); err != nil {
 		return nil, err
@@ -105,6 +112,27 @@ func (p *products) checkSKUFree(ctx context.Context, key connectors.Key, sku str
 		return nil
 	}
 	return p.Rejected("update product", "sku", "product "+holders[0].id()+" already has this SKU; change one of the two SKUs")
+}
+
+// followDefaultName gives a product its new default name, if the agent has created the product and nobody has renamed it since.
+func (p *products) followDefaultName(ctx context.Context, w connectors.Write, form url.Values) error {
+	name := form.Get(metadataParam(defaultNameKey))
+	if name == "" || form.Has("name") {
+		return nil
+	}
+	if w.Kind == connectors.WriteUpdate {
+		current, err := p.fetch(ctx, w.Key, nil)
+		if err != nil {
+			return connectors.NotWritten(err)
+		}
+		// Without a former default, the name is the SKU, or comes from rules that wrote a variant's title.
+		former := current.metadata(defaultNameKey)
+		if current.metadata(correlationKey) == "" || former != "" && former != current.text("name") {
+			return nil
+		}
+	}
+	form.Set("name", name)
+	return nil
 }
 
 // completeName names a product without a name after its SKU, because Stripe requires a name. Such a

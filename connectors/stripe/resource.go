@@ -105,6 +105,9 @@ func (r *resource) records(ctx context.Context, nodes ...node) ([]connectors.Rec
 			// An archived product would go on sale at a partner. https://docs.stripe.com/api/products/object#product_object-active
 			rec.Inactive = r.name == typeProduct && n["active"] == false
 			rec.Restricted = rec.Inactive
+			if r.name == typeCustomer {
+				rec.Guessed = guessedFields(n)
+			}
 		}
 	}
 	if r.log == nil {

@@ -215,6 +215,19 @@ func (c *connection) loadCurrency(ctx context.Context) (string, error) {
 	return currency.Code, nil
 }
 
+// ReadTaxation implements connectors.TaxReader.
+func (c *connection) ReadTaxation(ctx context.Context) (connectors.Taxation, error) {
+	const op = "read the store's tax settings"
+	var calculates, includes struct{ Value string }
+	if err := c.Get(ctx, op, apiPath+"settings/general/woocommerce_calc_taxes", nil, &calculates); err != nil || calculates.Value != "yes" {
+		return connectors.Untaxed, err
+	}
+	if err := c.Get(ctx, op, apiPath+"settings/tax/woocommerce_prices_include_tax", nil, &includes); err != nil || includes.Value != "yes" {
+		return connectors.NetPrices, err
+	}
+	return connectors.GrossPrices, nil
+}
+
 // loadWeightUnit returns "kg", "g", "lbs" or "oz".
 func (c *connection) loadWeightUnit(ctx context.Context) (string, error) {
 	var setting struct{ Value string }

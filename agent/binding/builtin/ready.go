@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/binding/ruletree"
@@ -199,7 +200,7 @@ func (f fitter) fitField(p *pact.Pact, original *pact.Field, site crdt.Site) {
 	if !f.HasRule(name) {
 		return
 	}
-	if !ok {
+	if !ok || !f.suitsOneWayRule(p, field, site) {
 		f.dropRule(name)
 		f.RemoveTests()
 		return
@@ -208,7 +209,7 @@ func (f fitter) fitField(p *pact.Pact, original *pact.Field, site crdt.Site) {
 		f.RemoveRule(name, "default")
 	}
 	f.fitAddedValues(name, field.Values, original.Values)
-	if len(field.Writers) == 0 || f.Has("read_only") || f.Has("write_only") { // read_only and write_only set the direction
+	if len(field.Writers) == 0 || f.Has("read_only") || f.Has("write_only") || f.isOneWay(name) { // these have their direction
 		return
 	}
 	direction := "both"
@@ -226,4 +227,38 @@ func (f fitter) fitField(p *pact.Pact, original *pact.Field, site crdt.Site) {
 // have no pattern. f must not be in the natural key either, where a default would link unrelated records.
 func allowsDefault(p *pact.Pact, f *pact.Field, site crdt.Site) bool {
 	return f.MayWrite(site) && f.Pattern == "" && !slices.Contains(p.Key, f.Name)
+}
+
+// isOneWay reports whether the rule for a field makes sense only in the direction that it has.
+func (f fitter) isOneWay(name string) bool {
+	return f.HasRule(name, "seed") || f.Rule(name, "direction").AsText() == "receive" && f.HasRule(name, "write") && !f.HasRule(name, "read")
+}
+
+// inputPattern matches the other shared fields that an expression reads, as in record.title and linked.product.title.
+var inputPattern = regexp.MustCompile(`\b(?:record|linked\.(\w+))\.(\w+)`)
+
+// suitsOneWayRule reports whether p allows the direction of a one-way rule, and has the fields that the rule reads. It is true for any
+// other rule.
+func (f fitter) suitsOneWayRule(p *pact.Pact, field *pact.Field, site crdt.Site) bool {
+	name := string(field.Name)
+	switch {
+	case !f.isOneWay(name):
+		return true
+	case f.HasRule(name, "seed"):
+		return field.MayWrite(site)
+	case len(field.Writers) == 1 && field.MayWrite(site):
+		return false
+	}
+	for _, input := range inputPattern.FindAllStringSubmatch(f.Rule(name, "write").AsText(), -1) {
+		view := p
+		if ref, ok := p.Field(crdt.Field(input[1])); ok {
+			view = p.Whole().ViewFor(ref.To)
+		} else if input[1] != "" {
+			return false
+		}
+		if _, ok := view.Field(crdt.Field(input[2])); !ok {
+			return false
+		}
+	}
+	return true
 }

@@ -1,7 +1,6 @@
 package mapping
 
 import (
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -10,7 +9,8 @@ import (
 // unsubscribed must not be subscribed again by accident.
 
 // OptOutTable returns the table of a consent that is stored as a boolean, where true means
-// unsubscribed. False reads as empty, because it is also the value of a person who was never asked.
+// unsubscribed. False reads as empty, because it is also the value of a person who was never asked. Clearing the
+// boolean is therefore no opt-in.
 func OptOutTable(path string) *Table {
 	yes, no := [][]value.Value{{value.Bool(true)}}, [][]value.Value{{value.Bool(false)}}
 	return NewTable([]Row{
@@ -27,9 +27,4 @@ func OptOutTable(path string) *Table {
 func (r *Rule) keepsUnsubscribe(current, v value.Value) bool {
 	return r.Field.Type == pact.TypeConsent && current.AsText() == pact.Unsubscribed &&
 		(v.IsNull() || r.OptOut && v.AsText() == pact.Pending)
-}
-
-// isOptIn reports whether a user changed an opt-out boolean from true to false.
-func (r *Rule) isOptIn(before, after model.Tuple) bool {
-	return r.OptOut && before.Get(r.Locals[0]).AsBool() && after.Get(r.Locals[0]).Equal(value.Bool(false))
 }

@@ -116,11 +116,8 @@ func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *model.
 // base, so that the rest is kept. For example, a user fixes a typo in a system that has only plain text, and the partner's text
 // keeps its links and emphasis.
 //
-// Two more edits depend on the earlier value: an opt-in (see isOptIn), and a ticket that stops waiting (see afterWaiting).
+// The status of a ticket that stops waiting also depends on the earlier value; see afterWaiting.
 func (r *Rule) Merge(base value.Value, before, after model.Tuple) (value.Value, *model.Problem) {
-	if r.isOptIn(before, after) {
-		return value.Text(pact.Subscribed), nil
-	}
 	if v, ok := r.afterWaiting(base, after); ok {
 		return v, nil
 	}

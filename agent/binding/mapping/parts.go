@@ -207,7 +207,7 @@ func (r *Rule) ForParts(fields []connectors.FieldSchema) *Rule {
 	for _, part := range r.Parts {
 		part = part.ForParts(fields)
 		if at := slices.IndexFunc(fields, func(f connectors.FieldSchema) bool { return f.Name == part.Locals[0] }); at >= 0 {
-			part.localKind = fields[at].Kind
+			part.localKind, out.needsPlaceNames = fields[at].Kind, out.needsPlaceNames || fields[at].CountryName
 			if part.Field.Exact || fields[at].Column != nil {
 				part.account = &fields[at]
 			}

@@ -140,8 +140,10 @@ type Rule struct {
 	SafetyStock int64
 	// Scale is the number of decimal places of a counter.
 	Scale pact.Scale
-	// Needs lists the other shared fields that the Write expression of a derived rule reads.
+	// Needs lists the other shared fields that the Write expression of a derived rule reads, or the sale of a price.
 	Needs model.Needs
+	// Seed is true if the value is sent only when its record is shared; see model.System.Seeds.
+	Seed bool
 	// Inputs lists the local fields that Read gets through variables other than `it`, as in record.NAME. These fields are also
 	// in Locals, so that their edits are captured.
 	Inputs []string
@@ -160,6 +162,8 @@ type Rule struct {
 	account *connectors.FieldSchema
 	// isKey is true if the field is part of the natural key.
 	isKey bool
+	// needsPlaceNames is true if the local field of an address's country takes only names. ForParts sets it.
+	needsPlaceNames bool
 	// files has the attachments of one record, which its rich text may display. ForRecord sets it.
 	files markup.Attachments
 	// mentions has the people who are mentioned in one record. ForRecord sets it.
@@ -324,9 +328,12 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (model.Tuple, *m
 	if r.SafetyStock > 0 && !v.IsNull() {
 		v = value.Int(max(v.AsInt(), math.MinInt64+r.SafetyStock) - r.SafetyStock)
 	}
-	if local != nil {
+	if local == nil {
+		v = r.localAddress(v, value.Null())
+	} else {
 		own := model.Pick(local, r.Locals)
-		if current, p := r.Get(own); p == nil && (keeps(r, v, current, own) || r.keepsUnsubscribe(current, v)) {
+		current, p := r.Get(own)
+		if v = r.localAddress(v, current); p == nil && (keeps(r, v, current, own) || r.keepsUnsubscribe(current, v)) {
 			return model.Tuple{}, nil
 		}
 	}

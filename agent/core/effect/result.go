@@ -91,6 +91,9 @@ const (
 // RefusedEraseDenied refuses an event.EraseCommand of a site that only reads.
 const RefusedEraseDenied = "erase.denied"
 
+// RefusedBusyCopy is the refusal of a link in a calendar that only gets busy times.
+const RefusedBusyCopy = "admin.invalid"
+
 // RefusedNoHandshake refuses a command that would emit an op before the first handshake with the hub after a start. The store may
 // have been restored from a backup, and only the hub can reveal that.
 const RefusedNoHandshake = "agent.hub_unreachable"

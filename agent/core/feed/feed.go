@@ -338,6 +338,11 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 			return err
 		}
 	}
+	if a.changed {
+		if err := enqueueSameAddress(t, r); err != nil {
+			return err
+		}
+	}
 	if a.applied && !a.undeleted {
 		// The echo adds only the version's origin, and only the policy of an open conflict waits for that origin.
 		if open, err := localfeed.ConflictsOf(t.Tx, key); err != nil || len(open) == 0 {
@@ -659,4 +664,19 @@ func HandleRereadFeed(t *txn.Txn, e event.RereadFeed) error {
 	}
 	f.Offset, f.CaughtUp = 0, false
 	return localfeed.PutFeed(t.Tx, e.Pact, f)
+}
+
+// enqueueSameAddress queues the records that only share an address with the record of r. They get an unsubscribe, and may have an
+// unsubscribe for a new shared record.
+func enqueueSameAddress(t *txn.Txn, r *crdt.Register) error {
+	key := r.Op.Key
+	if key.Field != crdt.FieldLifecycle && txn.RankOf(t, r) != plan.RankPrevails {
+		return nil
+	}
+	for _, system := range t.SystemsForKey(key) {
+		if err := links.EnqueueSameAddress(t, system, key.Record); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -1,11 +1,13 @@
 package feed
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -118,5 +120,21 @@ func receiveEcho(t *txn.Txn, to *localfeed.Receiver, registers []crdt.Register) 
 			err = links.EnqueueFollowers(t, key)
 		}
 	}
+	if !hasDependents(t, name) {
+		return n, err
+	}
+	for i := 0; i < n && err == nil; i++ {
+		if _, owned := registers[i].Op.Key.Field.Owner(); !owned {
+			err = cmp.Or(refs.WakeReaders(t, registers[i].Op.Key), enqueueSameAddress(t, complete(t, &registers[i])))
+		}
+	}
 	return n, err
+}
+
+// hasDependents reports whether an edit in a pact may concern other records of this agent: those whose expressions read the edited
+// record, or those that have its address.
+func hasDependents(t *txn.Txn, name crdt.Pact) bool {
+	return slices.ContainsFunc(t.SystemsOf(name), func(system string) bool {
+		return len(t.Config.Systems[system].Derived) > 0 || links.SyncsConsent(t, system)
+	})
 }

@@ -31,9 +31,8 @@ const (
 // HoldOutOfScope holds the shared record id, which cannot be created because the unlinked local record p.Rec has its natural key.
 // a is the gate's refusal of p.Rec, and siblings has the claim of p.Rec in each sibling.
 //
-// If a sibling syncs p.Rec, an unsubscribe of the shared record is still written to p.Rec. That gives the other members no new
-// access, because they can write to p.Rec through the sibling anyway. The hold's Version then names the unsubscribe, so that it
-// is written only once, and a later opt-in stays.
+// An unsubscribe of the shared record is still written to p.Rec if that gives no partner new access: the pact has no partner, or
+// a sibling syncs p.Rec. The hold's Version then names the unsubscribe, so that it is written only once, and a later opt-in stays.
 func HoldOutOfScope(p *plan.FieldPlanner, id crdt.RecordID, a plan.Admission, siblings map[string]plan.Claim) {
 	if p.IsMerged(id) || p.Record(id).Write != nil {
 		return
@@ -50,7 +49,8 @@ func HoldOutOfScope(p *plan.FieldPlanner, id crdt.RecordID, a plan.Admission, si
 	isHeld := old.Code == h.Code
 	// isDone is true if the hold shows that this very unsubscribe was written to this local record before.
 	isDone := isHeld && old.Key == h.Key && old.Version == unsubscribe.Op.ID()
-	mustWrite := sibling != "" && len(writes) > 0 && !isDone
+	isOwn := len(p.Pact.Members) == 1 && !p.Rec.Deleted && a.Verdict != plan.Erased && a.Verdict != plan.Restricted
+	mustWrite := (sibling != "" || isOwn) && len(writes) > 0 && !isDone
 	// A retired record gets no hold, unless it has a hold already and its unsubscribe must still be written.
 	if isRetired(p.Planner, id, sibling) && (!isHeld || !mustWrite) {
 		p.CloseHoldWithCode(id, h.Code)
@@ -97,11 +97,15 @@ func outOfScopeHold(p *plan.Planner, id crdt.RecordID, sibling string, a plan.Ad
 	case a.Matches:
 		reason = "is not shared yet; share it, and the two are linked"
 	}
-	return model.Hold{
+	h := model.Hold{
 		Record: id, Key: p.Rec.Key, Number: p.Rec.Number, Code: model.CodeKeyOutOfScope,
 		Message: "the shared " + string(p.Pact.Record) + " is not linked: local record " + p.LocalName() +
 			" has the same natural key, but " + reason,
 	}
+	if p.Sys.Role == model.RoleBusy {
+		h.Quiet, h.Message = true, "the calendar has this event too, so its time is blocked already"
+	}
+	return h
 }
 
 // isRetired reports whether there is no point in linking the shared record id. That is true if the record has left the scope of

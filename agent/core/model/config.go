@@ -187,9 +187,12 @@ type System struct {
 	// Derived lists the fields whose local values an expression computes, each with the shared values that the expression reads.
 	// If Derived is not empty, Binding is a [Deriver].
 	Derived map[crdt.Field]Needs
+	// Seeds lists the fields that are sent only when a record is shared, and that fill only empty fields of other systems.
+	Seeds []crdt.Field
 	// BackfillBefore keeps the records that were last changed before this time from being shared, unless a backfill selects
-	// them.
+	// them. If OnlyNew is true, it keeps back the records that were created before it.
 	BackfillBefore time.Time
+	OnlyNew        bool
 	// SweepInterval is the time between two sweeps; 0 means DefaultSweepInterval.
 	SweepInterval time.Duration
 	// IdlePoll is the longest time between two polls.
@@ -224,6 +227,7 @@ const (
 	RoleCustomer Role = "customer" // the other side is a provider of this site
 	RoleUpstream Role = "upstream" // the other side tracks some of the system's issues
 	RoleTracker  Role = "tracker"  // the system tracks some of the other side's issues
+	RoleBusy     Role = "busy"     // the calendar blocks the times of the other side's events, and links none of its own events
 )
 
 // Neighbor describes a system that syncs the same local records as the System that lists it, but in another pact. For example, a
@@ -289,9 +293,13 @@ func (s *System) Creates() bool {
 	return !s.LinkOnly && slices.ContainsFunc(s.Binding.Fields(), s.Binding.Receives)
 }
 
-// PredatesBackfill reports whether a record was last changed before BackfillBefore.
+// PredatesBackfill reports whether BackfillBefore keeps a record back.
 func (s *System) PredatesBackfill(rec *connectors.Record) bool {
-	return !rec.Updated.IsZero() && rec.Updated.Before(s.BackfillBefore)
+	at := rec.Updated
+	if s.OnlyNew && !rec.Created.IsZero() {
+		at = rec.Created
+	}
+	return !at.IsZero() && at.Before(s.BackfillBefore)
 }
 
 // UpdateTime returns when a listed record was last changed, or zero if the listing does not show that.

@@ -232,8 +232,8 @@ func (h *Hold) reason() verified.Reason {
 	switch h.Code {
 	case codeUnmapped, CodePersonUnknown: // the setting "unmapped: keep"
 		return verified.Kept
-	case CodeFileSize, CodeFileLoose, CodeRestricted, CodeEntryInternal, CodeFileOfInternal, CodeOtherPact:
-		// The settings are max, all_files, share_restricted, receive_as and pass_through.
+	case CodeFileSize, CodeFileLoose, CodeRestricted, CodeEntryInternal, CodeFileOfInternal, CodeOtherPact, CodeKeyOutOfScope:
+		// The settings are max, all_files, share_restricted, receive_as, pass_through and the role busy.
 		return verified.Excluded
 	case CodeRefUnresolved:
 		// The setting is match or accept. If the reference's target should be there, it is reported as a difference of its own.

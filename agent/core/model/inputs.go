@@ -16,7 +16,13 @@ type Needs struct {
 	// Refs lists the reference fields that the expression follows, such as an order's customer. Linked lists the fields that it
 	// reads from the referenced records, such as the customer's name.
 	Refs, Linked []crdt.Field
+	// Sale is set for a price that has no expression, and is also sent. It is the field with the sale price, which the system has
+	// in place of the price while the sale runs.
+	Sale crdt.Field
 }
+
+// SalePrice returns the name of the field that has the sale price for the price f.
+func SalePrice(f crdt.Field) crdt.Field { return "sale_" + f }
 
 // Inputs has the values that a [Needs] names. A missing value counts as empty.
 type Inputs struct {
@@ -25,8 +31,7 @@ type Inputs struct {
 	// Linked has, for each reference field, a map with the fields of the referenced record. For a set of references it has a
 	// list of such maps.
 	Linked map[crdt.Field]value.Value
-	// Targets lists the referenced records that have the same type as the referring record. An edit of such a target changes the
-	// derived value at once. An edit of any other target shows only when the referring record next syncs.
+	// Targets lists the referenced records. An edit of such a target changes the derived value at once.
 	Targets []crdt.RecordID
 	// Problem is set if a value cannot be read.
 	Problem *Problem

@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // An engaged brake opens one hold for each change that it stops. This file handles the operator's decision about all those holds:
@@ -74,7 +75,7 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 		} else if discarded {
 			continue
 		}
-		unsubscribe, err := isIncomingUnsubscribe(t, h)
+		unsubscribe, err := isUnsubscribe(t, h)
 		if err != nil {
 			return err
 		}
@@ -103,9 +104,16 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	return nil
 }
 
-// isIncomingUnsubscribe reports whether h holds a received unsubscribe, which is a value that wins over every concurrent edit.
-func isIncomingUnsubscribe(t *txn.Txn, h *model.Hold) (bool, error) {
-	key := plan.RegisterKey(t.PactOf(h.System), h.Record, h.Field)
+// isUnsubscribe reports whether h holds an unsubscribe that a discard would lose: a received unsubscribe, or that of a record that does
+// not sync. An unsubscribe is a value that wins over every concurrent edit.
+func isUnsubscribe(t *txn.Txn, h *model.Hold) (bool, error) {
+	p := t.PactOf(h.System)
+	if f, ok := p.Field(h.Field); ok && f.Type == pact.TypeConsent {
+		if sh, err := t.LoadShadow(h.System, h.Record); err != nil || sh == nil { // see plan.ExchangeUnsubscribes
+			return true, err
+		}
+	}
+	key := plan.RegisterKey(p, h.Record, h.Field)
 	if h.Outgoing {
 		return false, nil
 	}

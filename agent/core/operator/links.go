@@ -59,6 +59,9 @@ func HandleLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err er
 	if e.Unlink {
 		return applyUnlink(t, e, sh)
 	}
+	if t.Config.Systems[e.System].Role == model.RoleBusy {
+		return effect.Refuse(effect.RefusedBusyCopy, "a busy copy cannot be linked to an event of this calendar, because it would rename and delete that event"), nil
+	}
 	if message, err := otherAgent(t, e.System, e.Record); err != nil {
 		return r, err
 	} else if message != "" {

@@ -116,6 +116,8 @@ func applyAction(r *run, action plan.Action) error {
 		return waits.ResetBackoff(t, system, a.Item)
 	case plan.Await:
 		return refs.Await(t, a.Until, a.Referrer)
+	case plan.ReadAt:
+		return waits.Schedule(t, system, a)
 	case plan.AwaitListing:
 		return links.AwaitListing(t, a)
 	case plan.RequestTarget:

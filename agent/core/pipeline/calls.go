@@ -38,6 +38,7 @@ func ReadFailed(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, work waits.Wo
 	} else if loadLink(r); e.Fault.Class == connectors.ClassNotFound && r.err == nil {
 		// A linked record that is not found may live on as an unlinked record with the same natural key, its replacement.
 		p.Call.Replacement, r.err = refs.FindReplacement(t, r.System, r.Pact, id)
+		loadUnsubscribes(r)
 	}
 	runRule(r, func(p *stages.CallInput) { stages.ReadFailed(p, e) }, p)
 	return r.err

@@ -240,12 +240,22 @@ func loadCapture(r *run, confirmed *stages.Confirmed, existing bool) *stages.Cap
 	} else if len(r.Sys.Binding.Collections()) > 0 {
 		r.Allowed.DeleteOut = r.allowance(model.BrakeDeleteOut)
 	}
+	if confirmed.Mode != stages.Synced {
+		loadUnsubscribes(r)
+	}
 	if confirmed.Mode == stages.Synced {
 		in.NewTarget = loadNewTarget(r, r.ID, existing)
 	} else if confirmed.Mode == stages.Deleted {
 		in.Deletion = loadLocalDeletion(r)
 	}
 	return in
+}
+
+// loadUnsubscribes loads what [plan.ExchangeUnsubscribes] remembers about a linked record.
+func loadUnsubscribes(r *run) {
+	if len(plan.ConsentFields(r.Context)) > 0 {
+		loadHolds(r, r.LocalID())
+	}
 }
 
 // loadLocalDeletion loads the facts about a linked record that was deleted in its system.

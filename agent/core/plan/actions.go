@@ -116,6 +116,11 @@ type (
 		Until    wait.Until
 		Referrer Place
 	}
+	// ReadAt queues the local record Key at a time that may be far away. Unlike Wait, it is no pending work.
+	ReadAt struct {
+		Key      connectors.Key
+		AtMillis int64
+	}
 	// AwaitListing queues the record Referrer once the agent has read a listing of System that started at or after SinceMillis.
 	AwaitListing struct {
 		System      string
@@ -382,6 +387,7 @@ func (CountChange) isAction()       {}
 func (Wait) isAction()              {}
 func (EndBackoff) isAction()        {}
 func (Await) isAction()             {}
+func (ReadAt) isAction()            {}
 func (AwaitListing) isAction()      {}
 func (RequestTarget) isAction()     {}
 func (AwaitHub) isAction()          {}

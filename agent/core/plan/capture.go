@@ -104,6 +104,10 @@ func captureChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) {
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedDiscarded)
 		return
 	}
+	if isSeed(p, f) {
+		setSynced(p, f, observed, p.Shadow.Field(f).Version)
+		return
+	}
 	c, sh := inspectChange(p, f, observed), p.Shadow.Fields.Get(f)
 	action := c.Decide()
 	// A binding may undo local edits of a field that it only receives. staysLocal is true for a change that would otherwise
@@ -316,6 +320,12 @@ func inspectChange(p *FieldPlanner, f crdt.Field, observed model.Tuple) (c chang
 	// A user's unsubscribe is sent even if the pact already has an unsubscribe, because an opt-in may already follow the pact's.
 	repeats := c.HasValue && c.Sends && !c.LateWrite && !c.Echo && prevails(p, f, observed)
 	c.EqualsPact = !repeats && c.readable && (c.wanted.Equal(withUnmappedParts(p, f, c.val, c.want)) || standsForVersion(p, f, observed, c.want))
+	if sale := runningSale(p, f); !sale.IsNull() && sale.Equal(c.val) {
+		c.EqualsPact = true
+	}
+	if isRanked(p, f) && c.val.IsNull() && c.readable { // a cleared opt-out agrees with an opt-in that was recorded elsewhere
+		c.EqualsPact = c.EqualsPact || needsNoWrite(p, f, c.wanted, observed)
+	}
 	if c.HasValue && c.Sends && (c.SameValue || c.EqualsPact) && changesPair(p, f, sh.Observed.Tuple(), observed) {
 		// The old or the new value is paired directly with a value of the other system, so that system tells the two values
 		// apart. The change is therefore an edit, unless the agent was about to write the new value or the pact has exactly that
@@ -352,7 +362,9 @@ func checkAndEmitEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *ch
 			when.Class = crdt.EvidenceReaction
 		}
 	}
-	reportSharedAccount(p, f)
+	if reportSharedAccount(p, f); editSale(p, f, observed, val, when) {
+		return
+	}
 	if !p.Sys.Binding.Receives(f) && compareVersion(c.want, sh.Version) == VersionNewer {
 		// The pact's newer version is never written to this system, so the edit replaces it without a conflict.
 		emitEditOver(p, f, observed, val, c.want, when)

@@ -40,7 +40,7 @@ func Compare(p *FieldPlanner, open *Intent) []Difference {
 	p = newPass(p)
 	var differing []Difference
 	for _, f := range p.Sys.Binding.Fields() {
-		if observed, complete := p.Observed(f); complete && !KindOf(p.Pact, f).agrees(p, f, observed) {
+		if observed, complete := p.Observed(f); complete && !isSeed(p, f) && !KindOf(p.Pact, f).agrees(p, f, observed) {
 			differing = append(differing, Difference{Field: f})
 		}
 	}

@@ -26,6 +26,9 @@ func put(p *FieldPlanner, f crdt.Field, v value.Value, local map[string]value.Va
 	if !isDerived(p, f) {
 		return p.Sys.Binding.Put(f, v, local)
 	}
+	if sale := runningSale(p, f); !sale.IsNull() {
+		v = sale
+	}
 	in, loaded := p.Inputs[f]
 	if !loaded {
 		p.lacks("the inputs of an expression")
@@ -49,6 +52,7 @@ func refreshDerived(p *FieldPlanner, f crdt.Field) {
 	for _, id := range p.Inputs[f].Targets {
 		p.Do(Await{SharedPlace(p.System, id).Until(wait.Edited), SharedPlace(p.System, p.Shadow.ID)})
 	}
+	awaitSale(p, f)
 	r, sh := sourceRegister(p, f), p.Shadow.Fields.Get(f)
 	writes, problem := put(p, f, r.Value, nil)
 	result := writes.Digest()

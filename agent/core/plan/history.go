@@ -175,6 +175,9 @@ func actorName(a connectors.Actor) string { return cmp.Or(a.Email, a.Name) }
 // field's history, and then the record's time of last change. Without either, the result has no time. lastUpdated is the record's
 // time of last change at the previous read, in Unix milliseconds, or 0 if there was no such read.
 func EstimateEditTime(p *FieldPlanner, r *connectors.Record, f crdt.Field, observed model.Tuple, lastUpdated int64) EditTime {
+	if lastUpdated == 0 && hasGuess(p, r, f) {
+		return EditTime{At: guessTime, Class: crdt.EvidenceCommit}
+	}
 	if locals := p.Locals(f); p.HasHistory(locals) {
 		last, ok := LastChange(r.History, locals)
 		if ok && last.New.Equal(observed.Get(last.Field)) && !last.At.IsZero() {

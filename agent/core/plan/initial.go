@@ -27,6 +27,10 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 	if recoverField(p, f, observed, val, want, when) || syncNewColumn(p, f, observed, val, want) {
 		return
 	}
+	if isOwnSalePrice(p, f, want) {
+		emitEditOver(p, f, observed, val, want, when)
+		return
+	}
 	if isStatus(p, f) {
 		// A status that nobody has changed is as old as its record, even if the record has got comments since.
 		when = EstimateEditTime(p, p.Rec, f, observed, 0)

@@ -170,7 +170,7 @@ func (in *Intent) DeletesDuplicate() bool {
 	return in.Kind == connectors.WriteDelete && !in.AppliesDelete()
 }
 
-// UnsubscribesUnlinked reports whether the intent writes an unsubscribe to a local record that is not linked to in.Record.
+// UnsubscribesUnlinked reports whether the intent writes an unsubscribe to a local record that does not sync.
 // EntryVersion is the version of that unsubscribe. Such an update is recognized by its empty Fields.
 func (in *Intent) UnsubscribesUnlinked() bool {
 	return in.Kind == connectors.WriteUpdate && in.Fields.Len() == 0

@@ -20,17 +20,13 @@ import (
 // system's length limit.
 func mergeLossyEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
 	sh, val, had := p.Shadow.Fields.Get(f), c.val, c.wanted
-	if m, ok := mergerOf(p, f); ok && sh.Observed != "" && isRanked(p, f) {
-		// The field is a consent. Clearing an opt-out means an opt-in, whatever the pact has now.
-		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed)
-	}
 	// The merge needs the pact's value, and the local values that stood for that very version before the edit. A person whom the
 	// binding cannot map is sent as null, without a merge.
 	if !c.readable || hasUnmappedPerson(p, f, observed) || sh.Observed == "" || c.want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
 	if field := p.PactField(f); field.Type.HasParts() {
-		if before, problem := p.Sys.Binding.Get(f, sh.Observed.Tuple()); problem == nil {
+		if before, problem := p.Sys.Binding.Get(f, sh.Observed.Tuple()); problem == nil && !hasMoved(before, val) {
 			val, _ = mergeParts(field, before, val, had) // parts that the user did not change stay as in the pact
 		}
 		return val, nil

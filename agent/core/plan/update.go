@@ -216,6 +216,10 @@ func planVersion(p *FieldPlanner, f crdt.Field, observed model.Tuple, r *Registe
 	}
 	var writes model.Tuple
 	equivalent := problem == nil && isEquivalentTo(p, f, observed, r.Value)
+	if !equivalent && !isDerived(p, f) && keepsValueFromGuess(observed, r) {
+		setUnshared(p, f, observed, p.VersionOf(&r.Register), shadow.UnsharedInitial)
+		return w, false
+	}
 	if equivalent && p.Shadow.Field(f).WroteMillis > 0 && len(meaningsOf(p, f, observed)) > 1 {
 		// The local value has several meanings. The agent may have written it for a pair of statuses that has since been removed.
 		equivalent = needsNoWrite(p, f, r.Value, observed)

@@ -216,6 +216,9 @@ func WithUnmappedParts(b model.Binding, p *pact.Pact, f crdt.Field, val value.Va
 		return val
 	}
 	if field.Type == pact.TypeAddress {
+		if hasMoved(full, val) { // an apartment's number would be wrong at the new address
+			mapped = append(slices.Clip(mapped), "line2", "city", "region", "postal_code", "country")
+		}
 		return addUnmapped(val, full, mapped)
 	}
 	items, others := MergeElements(val), MergeElements(full)
@@ -225,6 +228,17 @@ func WithUnmappedParts(b model.Binding, p *pact.Pact, f crdt.Field, val value.Va
 		}
 	}
 	return field.SortItems(items)
+}
+
+// hasMoved reports whether an address has become another place, and was not merely corrected: the street has changed together with
+// the city or the postal code.
+func hasMoved(before, after value.Value) bool {
+	changes := func(part string) bool {
+		old, _ := before.Get(part)
+		now, _ := after.Get(part)
+		return !old.IsNull() && !now.IsNull() && !old.Equal(now)
+	}
+	return changes("line1") && (changes("city") || changes("postal_code"))
 }
 
 // addUnmapped returns the map v, together with the entries of full that v lacks and whose names are not in mapped.

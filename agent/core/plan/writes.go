@@ -278,6 +278,9 @@ func backfilledUntil(p *FieldPlanner) int64 {
 
 // isQuietWrite reports whether a write contains only backfilled content, so that the system should not notify its users.
 func isQuietWrite(p *Planner, in *Intent) bool {
+	if in.UnsubscribesUnlinked() {
+		return true
+	}
 	created, marked, connected := backfillBounds(p, in.Record)
 	pastMillis := max(marked, connected)
 	switch in.Kind {

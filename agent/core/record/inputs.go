@@ -77,10 +77,8 @@ func (l *inputLoader) value(view *pact.Pact, id crdt.RecordID, f crdt.Field) val
 func (l *inputLoader) target(view *pact.Pact, ref value.Value, fields []crdt.Field) value.Value {
 	id, values := plan.RecordIDOf(ref), map[string]value.Value{}
 	end, err := txn.SharingEnd(l.t, plan.RegisterKey(view, id, ""), "")
-	// A target of the record's own type is noted, so that a later edit of the target can wake the record.
-	if l.err = cmp.Or(l.err, err); view.Record == l.pact.Record {
-		l.in.Targets = append(l.in.Targets, id)
-	}
+	// The target is noted, so that a later edit of the target can wake the record.
+	l.err, l.in.Targets = cmp.Or(l.err, err), append(l.in.Targets, id)
 	for _, f := range fields {
 		_, exists := view.Field(f)
 		if values[string(f)] = value.Null(); end == nil && exists {

@@ -98,7 +98,7 @@ func WakeByID(t *txn.Txn, system string, id crdt.RecordID) (more bool, err error
 // formula in a binding, and may use fields of the records that a record refers to. It enqueues at most maxRefWakeups records
 // for each system. The remaining records get the change with their next read.
 func WakeReaders(t *txn.Txn, key crdt.Key) error {
-	for _, system := range t.SystemsForKey(key) {
+	for _, system := range t.SystemsOf(key.Pact) { // the reader may be of another record type
 		if len(t.Config.Systems[system].Derived) == 0 {
 			continue
 		}

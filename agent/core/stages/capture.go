@@ -45,6 +45,7 @@ func Capture(p *CaptureInput) (out Captured) {
 	switch {
 	case p.Confirmed.Mode == Deleted && plan.HoldDeleteForMigration(p.Planner):
 	case p.Confirmed.Mode == Deleted:
+		plan.ExchangeUnsubscribes(p.Fields, false) // a user may have archived a contact because of its unsubscribe
 		lifecycle.CaptureDelete(p.Fields, p.Deletion)
 	case p.Confirmed.Mode == Paused:
 		captureWithdrawals(p.Planners)
@@ -93,14 +94,17 @@ func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
 	return out
 }
 
-// captureWithdrawals captures the content that users have withdrawn from a paused record, such as a redacted text. The record is
-// restricted or no longer shared, but the partners still have its content.
+// captureWithdrawals captures the content that users have withdrawn from a paused record, such as a redacted text or a
+// consent. The record is restricted or no longer shared, but the partners still have its content.
 func captureWithdrawals(p *Planners) {
 	// Missing content is no withdrawal if the record is deleted, if another record has taken its key, or if its system was
 	// restored from a backup.
 	if p.Shadow.State().IsPaused() && !p.Rec.Deleted && !plan.IsReplacedRecord(p.Context) && !plan.IsOlderThanShadow(p.Context) {
 		updateKept(p.Fields)
 		entries.WithdrawPaused(p.Entries)
+		if p.OpenWrite() == nil {
+			plan.ExchangeUnsubscribes(p.Fields, !p.IsRestricted())
+		}
 	}
 }
 

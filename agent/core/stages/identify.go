@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -60,8 +61,22 @@ const (
 // The link's ID is usually p.ID. It differs if an open create, another project or an earlier link shows which shared record this is.
 func Identify(p *IdentifyInput) NewLink {
 	out := identify(p)
-	out.Existing = p.Local.Existing
+	if out.Existing = p.Local.Existing; out.ID.IsZero() && hasSharedAddress(p) {
+		// If the shared record has no local record, lifecycle.HoldOutOfScope writes its unsubscribes.
+		plan.ExchangeUnsubscribes(p.Fields, p.Record(p.ID).Shadow != nil && !p.Rec.Deleted)
+	}
 	return out
+}
+
+// hasSharedAddress reports whether a record that stays unlinked has the natural key of the shared record p.ID, and the other members
+// may learn that. A partner could otherwise share addresses in order to find out who is in the system.
+func hasSharedAddress(p *IdentifyInput) bool {
+	if id, keyMatch := Candidate(p); !keyMatch || id != p.ID || p.Pact.PrimaryKey || p.Local.Copy != nil {
+		return false
+	}
+	r := p.Record(p.ID)
+	mayBeOwnCreate := r.Write != nil && r.Write.Kind == connectors.WriteCreate
+	return !mayBeOwnCreate && (r.Shadow != nil || len(p.Pact.Members) == 1)
 }
 
 func identify(p *IdentifyInput) NewLink {

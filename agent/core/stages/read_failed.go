@@ -194,5 +194,6 @@ func followMerge(p *CallInput, into connectors.Key) (survivor crdt.RecordID) {
 	}
 	p.Do(plan.SetSurvivor{Record: id})
 	p.Enqueue(model.KeyItem(into))
+	plan.InheritUnsubscribes(p.Fields, id)
 	return id
 }

@@ -344,7 +344,7 @@ func endDuplicateDelete(p *CallInput, in *plan.Intent, fault *model.Fault) {
 }
 
 // endUnsubscribe handles the result of writing an unsubscribe, such as a contact's opt-out from e-mails, to a local record that
-// is out of scope and not linked. It adds the outcome to the shared record's hold. Repeating the write is harmless, so an
+// does not sync. It adds the outcome to the shared record's hold, if that has no local record. Repeating the write is harmless, so an
 // ambiguous result is retried like a failure.
 func endUnsubscribe(p *CallInput, in *plan.Intent, fault *model.Fault) {
 	p.CloseWrite(in)
@@ -363,6 +363,7 @@ func endUnsubscribe(p *CallInput, in *plan.Intent, fault *model.Fault) {
 		retry(p.Planner, plan.WorkItem(in), in.Attempts, fault)
 		return
 	}
+	plan.EndUnsubscribe(p.Planner, in, fault)
 	// The hold says that the shared record cannot be created, because that local record has its natural key. It now gets the
 	// version of the unsubscribe, and its message ends with the outcome.
 	if h, _ := p.Hold(in.Record, ""); h.Code == model.CodeKeyOutOfScope {

@@ -27,6 +27,7 @@ const (
 	BacklogDue Event = "Q" // one of the backlog is
 	Timer      Event = "t" // a refused write is retried, or its hold starts to alert
 	Forgotten  Event = "r" // the release of a hold is forgotten
+	Scheduled  Event = "a" // a record is read, as when its sale starts or ends
 	ErasureDue Event = "e" // an erasure is checked again
 	Expired    Event = "x" // a deleted record is erased; the order is the time of the delete
 	Unasked    Event = "o" // no question can be about a table's sent delete any more; the order is as for Expired

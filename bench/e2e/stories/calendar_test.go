@@ -40,35 +40,70 @@ func (s *story) showCalendar(name string, c *caldavtest.Calendar) {
 	s.table([]string{"Start", "Title", "Place", "Repeats", "Except"}, rows)
 }
 
+// connectCalendars starts Acme's agent, and connects each calendar under its name.
+func (s *story) connectCalendars(calendars map[string]*caldavtest.Calendar) *rig.Server {
+	agent := rig.Up(s.t, binary, "--site", "acme")
+	s.companies = []*site{{Company: &day.Company{Agent: agent, API: agent.API()}, t: s.t, company: "acme"}}
+	s.agents.APIs = append(s.agents.APIs, agent.API())
+	for name, c := range calendars {
+		secret := filepath.Join(s.t.TempDir(), "password")
+		rig.WriteFile(s.t, secret, c.Password)
+		agent.Entente("sync", "connect", name, "--connector", "caldav", "--url", c.URL, "--username", c.Username, "--secret-file", secret)
+	}
+	return agent
+}
+
+func editEvent(c *caldavtest.Calendar, uid string, oldNew ...string) {
+	name, _ := c.Find(uid)
+	c.Edit(name, oldNew...)
+}
+
+func TestBusyTimesInBothDirections(t *testing.T) {
+	s := newStory(t, "busy-radicale-xandikos.md")
+	work, home := caldavtest.Radicale(t).NewCalendar("work"), caldavtest.Xandikos(t).NewCalendar("home")
+	s.begin("Busy times", "Ada has a calendar at work and one at home. Each is to block the times of the other. Both have the summer party.")
+	party := meeting("party", "Summer party", "20270115T1700", "20270115T2200")
+	work.Put("party.ics", party)
+	home.Put("party.ics", party)
+	work.Put("review.ics", meeting("review", "Salary review", "20270111T0900", "20270111T1000", "LOCATION:Room 1"))
+	home.Put("dentist.ics", meeting("dentist", "Dentist", "20270112T1400", "20270112T1500"))
+	home.Put("birthday.ics", meeting("birthday", "Birthday of Bo", "20270113T0000", "20270114T0000", "TRANSP:TRANSPARENT"))
+	agent := s.connectCalendars(map[string]*caldavtest.Calendar{"work": work, "home": home})
+	s.run(agent, "sync", "create", "work:work", "home:home", "--template", "busy", "--existing", "copy")
+	s.run(agent, "sync", "create", "home:home", "work:work", "--template", "busy", "--existing", "copy")
+	s.showCalendar("the calendar at work", work)
+	s.showCalendar("the calendar at home", home)
+
+	s.day("The week")
+	s.do("The dentist moves the appointment to the morning.", func() { editEvent(home, "dentist", "T140000", "T080000", "T150000", "T090000") })
+	s.do("Ada deletes the salary review and the summer party at work.", func() {
+		work.Delete("review.ics")
+		work.Delete("party.ics")
+	})
+	s.showCalendar("the calendar at work", work)
+	s.showCalendar("the calendar at home", home)
+	s.compare(s.account.String() + s.showAdministration())
+}
+
 func TestTwoCalendarsStayTheSame(t *testing.T) {
 	s := newStory(t, "calendars-radicale-xandikos.md")
 	office, workshop := caldavtest.Radicale(t).NewCalendar("office"), caldavtest.Xandikos(t).NewCalendar("workshop")
 	s.begin("Two calendars", "Acme's office has its calendar on Radicale, and its workshop on Xandikos. Each wants to see and change the other's appointments.")
 	office.Put("planning.ics", meeting("planning", "Weekly planning", "20270111T0900", "20270111T1000", "RRULE:FREQ=WEEKLY", "LOCATION:Room 1"))
 	workshop.Put("inspection.ics", meeting("inspection", "Safety inspection", "20270113T1400", "20270113T1600"))
-	agent := rig.Up(t, binary, "--site", "acme")
-	s.companies, s.agents.APIs = []*site{{Company: &day.Company{Agent: agent, API: agent.API()}, t: t, company: "acme"}}, append(s.agents.APIs, agent.API())
-	for name, c := range map[string]*caldavtest.Calendar{"office": office, "workshop": workshop} {
-		secret := filepath.Join(t.TempDir(), "password")
-		rig.WriteFile(t, secret, c.Password)
-		agent.Entente("sync", "connect", name, "--connector", "caldav", "--url", c.URL, "--username", c.Username, "--secret-file", secret)
-	}
+	agent := s.connectCalendars(map[string]*caldavtest.Calendar{"office": office, "workshop": workshop})
 	s.run(agent, "sync", "create", "office:office", "workshop:workshop", "--existing", "copy")
-	edit := func(c *caldavtest.Calendar, uid string, oldNew ...string) {
-		name, _ := c.Find(uid)
-		c.Edit(name, oldNew...)
-	}
 
 	s.day("The week")
 	s.do("The office invites to a visit of the supplier on Thursday.", func() {
 		office.Put("visit.ics", meeting("visit", "Visit of Müller & Söhne", "20270114T1100", "20270114T1200", "LOCATION:Gate 2"))
 	})
 	s.do("The workshop moves that visit to the afternoon, while the office changes its place.", func() {
-		edit(workshop, "visit", "T110000", "T150000", "T120000", "T160000")
-		edit(office, "visit", "Gate 2", "Main entrance")
+		editEvent(workshop, "visit", "T110000", "T150000", "T120000", "T160000")
+		editEvent(office, "visit", "Gate 2", "Main entrance")
 	})
 	s.do("The workshop cancels the planning of January 18.", func() {
-		edit(workshop, "planning", "RRULE:FREQ=WEEKLY", "RRULE:FREQ=WEEKLY\nEXDATE;TZID=Europe/Berlin:20270118T090000")
+		editEvent(workshop, "planning", "RRULE:FREQ=WEEKLY", "RRULE:FREQ=WEEKLY\nEXDATE;TZID=Europe/Berlin:20270118T090000")
 	})
 	s.do("The office deletes the safety inspection.", func() {
 		name, _ := office.Find("inspection")
@@ -81,7 +116,7 @@ func TestTwoCalendarsStayTheSame(t *testing.T) {
 	s.section("A difference that nobody has chosen")
 	s.account.WriteString("\nSomebody pauses the sync and forgets it. The office then renames the planning.\n")
 	agent.Entente("sync", "pause", "--all")
-	edit(office, "planning", "Weekly planning", "Monday meeting")
+	editEvent(office, "planning", "Weekly planning", "Monday meeting")
 	s.run(agent, "verify")
 	s.compare(s.account.String())
 }

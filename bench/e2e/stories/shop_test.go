@@ -93,6 +93,9 @@ func TestLeadsAndOrdersAreAnnouncedInSlack(t *testing.T) {
 	s.do("The salesperson calls Bo, and notes the phone number.", func() {
 		crm.change("contact.contact", values{"email": "bo@initech.example"}, values{"phone": "+46 8 555 0100"})
 	})
+	s.do("The salesperson also corrects the phone number of Olga, who has been a contact for years.", func() {
+		crm.change("contact.contact", values{"email": "old@example.com"}, values{"phone": "+46 8 555 0199"})
+	})
 	s.do("A customer orders three mugs.", func() {
 		store.add("order.order", values{"lines": "price=14.50 USD, quantity=3, sku=MUG", "payment": "paid"})
 	})

@@ -65,6 +65,7 @@ func Restrictions() []Restriction {
 		{"gopkg.in/dnaeon/go-vcr.v4", []string{"connectors/kit/recordingtest"}},
 		{"github.com/yuin/goldmark", []string{"connectors/markup", "connectors/sim/githubsim", "cmd/entente/console/manual", "cmd/entente/console/setup"}},
 		{"github.com/vektah/gqlparser", []string{"connectors/github", "connectors/shopify", "connectors/sim/githubsim", "connectors/sim/profilesim", "connectors/sim/shopifysim"}},
+		{"github.com/biter777/countries", []string{"connectors/kit/place"}},
 		{"github.com/pkg/sftp", []string{"connectors/csv"}},
 		{"github.com/emersion/go-webdav", []string{"connectors/caldav"}},
 		{"github.com/emersion/go-ical", []string{"connectors/caldav"}},

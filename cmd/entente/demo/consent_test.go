@@ -211,6 +211,11 @@ func testConsentRace(t *testing.T, unsubscribeIn, subscribeIn string, order race
 
 	// This opt-in has seen the unsubscribe.
 	p.edit(subscriber, "subscribed")
+	if stale { // but clearing an opt-out is none
+		p.awaitSystem(subscriber, "unsubscribed")
+		p.must(p.converge(p.ctx))
+		return
+	}
 	if p.is(unsubscriber, "mailchimp") { // only the person can undo their own unsubscribe there
 		p.must(await(p.ctx, func() error {
 			holds, err := p.api(unsubscriber).Holds(p.ctx, nil)

@@ -47,7 +47,7 @@ const LikeUsage = "start from the fields and rules of this `SYNC`, such as that 
 func FindTemplate(name string) ([2]string, bool) {
 	sides, ok := map[string][2]string{
 		Escalate: {"escalate-from", "escalate-to"}, Mirror: {"mirror", "mirror"}, Copy: {"copy-from", "copy-to"},
-		Track: {"track-from", "track-to"}, TrackLinked: {"track-linked-from", "track-linked-to"}, Busy: {"busy-from", "copy-to"},
+		Track: {"track-from", "track-to"}, TrackLinked: {"track-linked-from", "track-linked-to"}, Busy: {"busy-from", "busy-to"},
 		Provider: {"provider", "customer"}, Customer: {"customer", "provider"},
 	}[name]
 	return sides, ok

@@ -97,7 +97,7 @@ func (e *Event) fields() (map[string]value.Value, error) {
 		UID: value.Text(e.uid), Schedule: schedule, Exceptions: sortedItems(exceptions), TimeZones: e.timeZones(),
 		Status:    textOrNull(keyOf(statuses, rawValue(e.series, ical.PropStatus))),
 		Organizer: textOrNull(emailOf(rawValue(e.series, ical.PropOrganizer))),
-		Attendees: e.attendees(), Other: e.other(),
+		Attendees: e.attendees(), Other: e.other(), Free: value.Bool(e.isFree()),
 	}
 	for field, name := range textProps {
 		fields[field] = textOrNull(textOf(e.series, name))
@@ -117,6 +117,13 @@ func (e *Event) IsPrivate() bool {
 		return slices.ContainsFunc(slices.Concat(c.Props[ical.PropClass], c.Props[propAccess]), func(p ical.Prop) bool {
 			return !strings.EqualFold(cmp.Or(p.Value, "PUBLIC"), "PUBLIC")
 		})
+	})
+}
+
+// isFree reports whether no occurrence of the event blocks its time (RFC 5545, section 3.8.2.7).
+func (e *Event) isFree() bool {
+	return !slices.ContainsFunc(e.events(), func(c *ical.Component) bool {
+		return !strings.EqualFold(rawValue(c, ical.PropTransparency), "TRANSPARENT")
 	})
 }
 

@@ -17,6 +17,7 @@ const (
 	Attendees   = "attendees"
 	Description = "description"
 	Exceptions  = "exceptions"
+	Free        = "free"
 	Location    = "location"
 	Organizer   = "organizer"
 	Other       = "other"
@@ -47,6 +48,7 @@ func Schema() connectors.Schema {
 			{Name: Schedule, Kind: connectors.FieldJSON},
 			text(Title),
 		}},
+		{Name: Free, Kind: connectors.FieldBool, ReadOnly: true}, // the event blocks no time; Other has the property
 		text(Location),
 		text(Organizer),
 		{Name: Other, Kind: connectors.FieldItems, Items: fields{text("lines"), text("name")}},
@@ -71,7 +73,7 @@ func checkValue(fields []connectors.FieldSchema, name string, v value.Value) err
 	}[f.Kind]
 	items, areItems := connectors.ItemsOf(v)
 	switch {
-	case v.IsNull():
+	case v.IsNull(), f.ReadOnly:
 		return nil
 	case v.Kind() != want, f.Kind == connectors.FieldItems && !areItems:
 		return fmt.Errorf("%s has a value of the wrong type", name)

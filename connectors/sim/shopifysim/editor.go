@@ -120,6 +120,29 @@ func (s *Shop) saveVariant(key connectors.Key, fields values) (connectors.Key, *
 	return s.variants[len(s.variants)-1].key(), nil
 }
 
+// SetPrices enters the price of a variant and its compare-at price, which the storefront strikes through. "" removes that.
+func (s *Shop) SetPrices(sku, price, compareAt string) error {
+	v := s.findVariant(value.Null(), value.Text(sku))
+	if v == nil {
+		return fmt.Errorf("no variant has the SKU %s", sku)
+	}
+	in := args{"id": globalID("ProductVariant", v.key()), "price": price, "compareAtPrice": simkit.OrNull(compareAt)}
+	if _, e := s.updateVariants(args{"productId": v.product.globalID(), "variants": []any{in}}); e != nil {
+		return e
+	}
+	return nil
+}
+
+// Storefront returns the SKU, the product, the option, the price and the compare-at price of each variant that is on sale.
+func (s *Shop) Storefront() (offers [][]string) {
+	for _, v := range s.variants {
+		if product := v.product.row(); product["status"].AsText() == "active" {
+			offers = append(offers, []string{v.item.sku, product["title"].AsText(), strings.TrimPrefix(v.title(), defaultTitle), v.price, v.compareAt})
+		}
+	}
+	return offers
+}
+
 // findVariant returns the variant that a reference names, or else the first with a SKU, or nil.
 func (s *Shop) findVariant(ref, sku value.Value) *variant {
 	if !ref.IsNull() {

@@ -24,8 +24,9 @@ func (s *Shop) queryRoot() object {
 		}
 	}
 	number, name := s.server.Tenant()
+	taxesIncluded := resolver(func(args) any { return s.TaxesIncluded })
 	return object{
-		"shop":     object{"currencyCode": Currency, "id": fmt.Sprint("gid://shopify/Shop/", 1+number), "name": name},
+		"shop":     object{"currencyCode": Currency, "taxesIncluded": taxesIncluded, "id": fmt.Sprint("gid://shopify/Shop/", 1+number), "name": name},
 		"location": s.locations[0],
 		"product":  byID("Product"), "productVariant": byID("ProductVariant"), "customer": byID("Customer"), "order": byID("Order"),
 		"currentAppInstallation": resolver(func(args) any {

@@ -87,6 +87,8 @@ type Shop struct {
 	Denied []string
 	// Withheld lists the access scopes that the app's installation does not show.
 	Withheld []string
+	// TaxesIncluded is the setting that prices include the tax.
+	TaxesIncluded bool
 
 	server          *simkit.Server
 	query, mutation object

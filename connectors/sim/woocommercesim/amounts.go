@@ -232,3 +232,6 @@ func (r *refund) render() document {
 	}
 	return document{"id": r.id, "amount": r.amount.FloatString(2), "line_items": lines}
 }
+
+// Set changes a setting of the store, such as woocommerce_calc_taxes.
+func (s *Store) Set(setting, value string) { s.settings[setting] = value }

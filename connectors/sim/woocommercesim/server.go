@@ -37,6 +37,12 @@ func (s *Store) routes() {
 	s.route("GET settings/products/woocommerce_weight_unit", simkit.KindRead, func(*simkit.Call) (any, error) {
 		return document{"id": "woocommerce_weight_unit", "value": WeightUnit}, nil
 	})
+	for _, path := range []string{"general/woocommerce_calc_taxes", "tax/woocommerce_prices_include_tax"} {
+		s.route("GET settings/"+path, simkit.KindRead, func(*simkit.Call) (any, error) {
+			_, id, _ := strings.Cut(path, "/")
+			return document{"id": id, "value": cmp.Or(s.settings[id], "no")}, nil
+		})
+	}
 	s.route("GET products/{parent}/variations", simkit.KindList, func(r *simkit.Call) (any, error) {
 		r.Params.Set("parent", r.PathValue("parent"))
 		return s.list(variations, r)
