@@ -12,13 +12,13 @@ fields:
     field: default_name
     direction: receive
     write: >-
-      linked.product.title == null ? record.title :
+      linked.product == null || linked.product.title == null ? record.title :
       record.title == null || record.title == linked.product.title ? linked.product.title :
       linked.product.title + " - " + record.title
   availability:  # a draft or archived product is not on sale
     field: active
     direction: receive
-    write: 'linked.product.status == null || linked.product.status == "active"'
+    write: 'linked.product == null || linked.product.status == null || linked.product.status == "active"'
 tests:
   - name: a product with a SKU is a variant
     local: {sku: MUG-1, name: Mug, price: {amount: "12.50", currency: USD}}

@@ -61,7 +61,7 @@ func editEvent(c *caldavtest.Calendar, uid string, oldNew ...string) {
 func TestBusyTimesInBothDirections(t *testing.T) {
 	s := newStory(t, "busy-radicale-xandikos.md")
 	work, home := caldavtest.Radicale(t).NewCalendar("work"), caldavtest.Xandikos(t).NewCalendar("home")
-	s.begin("Busy times", "Ada has a calendar at work and one at home. Each is to block the times of the other. Both have the summer party.")
+	s.begin("Busy times", "Ada has a calendar at work and one at home. Nobody may book her twice. Both have the summer party.")
 	party := meeting("party", "Summer party", "20270115T1700", "20270115T2200")
 	work.Put("party.ics", party)
 	home.Put("party.ics", party)

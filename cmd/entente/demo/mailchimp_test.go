@@ -72,17 +72,18 @@ func TestMailchimpRules(t *testing.T) {
 	must(edit(mailchimp, typeContact, "kay@example.com", fieldMap{"consent": "unsubscribed", "phone": "555 0100"}))
 	must(shows(salesforce, typeContact, fieldMap{"email": "kay@example.com", "consent": "unsubscribed", "phone": "555 0100"}), p.checkNoHolds(ctx))
 
-	// Each rejection holds only its person, and only the field where the member exists.
+	// A cleared opt-out is no opt-in, and a rejection holds only its person.
 	must(edit(salesforce, typeContact, "kay@example.com", fieldMap{"consent": "subscribed", "last_name": "McNulty"}))
 	must(edit(salesforce, typeContact, "bad@host.invalid", fieldMap{"email": "bad@host.invalid"}))
 	must(edit(salesforce, typeContact, "jean@example.com", fieldMap{"email": "jean@example.com"}))
 	must(shows(mailchimp, typeContact, fieldMap{"email": "kay@example.com", "consent": "unsubscribed", "last_name": "McNulty"}))
-	must(shows(mailchimp, typeContact, fieldMap{"email": "jean@example.com", "consent": ""}), holds("compliance state", "looks fake"))
+	must(shows(mailchimp, typeContact, fieldMap{"email": "jean@example.com", "consent": ""}), holds("looks fake"))
+	must(shows(salesforce, typeContact, fieldMap{"email": "kay@example.com", "consent": "unsubscribed"}))
 
 	p.sides[mailchimp].server.Edit(func(e simkit.Editor) {
 		err = e.(*mailchimpsim.Account).Clean(p.find(e, typeContact, "jean@example.com")[0].Key)
 	})
-	must(err, holds("compliance state", "looks fake", "cleaned"))
+	must(err, holds("looks fake", "cleaned"))
 	must(shows(salesforce, typeContact, fieldMap{"email": "jean@example.com", "consent": ""}))
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // syncsField reports whether both sides have a field of a record type.
@@ -40,8 +41,10 @@ func (p *recordPair) editBoth(r *userRecord, edits [2]fieldMap) (err error) {
 			}
 		})
 	})
-	maps.Copy(r.fields, edits[0])
-	maps.Copy(r.fields, edits[1])
+	for side, edit := range edits {
+		maps.DeleteFunc(edit, func(name, _ string) bool { return slices.Contains(types[side].Own, name) })
+		maps.Copy(r.fields, edit)
+	}
 	return err
 }
 
@@ -77,7 +80,7 @@ func compareRecord(r *userRecord, t simkit.RecordType, rows []simkit.Row) error 
 	if len(rows) != 1 {
 		return fmt.Errorf("%d copies of %s %s", len(rows), r.typ, r.id())
 	}
-	for _, name := range t.Fields {
+	for _, name := range lists.Without(t.Fields, func(name string) bool { return slices.Contains(t.Own, name) }) {
 		text, set := r.fields[name]
 		want, err := simkit.ParseField(name, text)
 		got := rows[0].Fields[name]

@@ -57,7 +57,7 @@ func TestStripePrices(t *testing.T) {
 		must(await(ctx, func() error { return account(onePriceEach) }))
 	}
 
-	// A tiered price holds only itself.
+	// A tiered price holds only itself, and a name in Stripe stays there.
 	must(account(func(a *stripesim.Account) error {
 		id := string(p.find(a, typeVariant, "MUG")[0].Key)
 		price, err := a.Post("prices", "", url.Values{"product": {id}, "currency": {"usd"}, "billing_scheme": {"tiered"}})
@@ -69,7 +69,6 @@ func TestStripePrices(t *testing.T) {
 	}))
 	must(await(ctx, func() (err error) {
 		variant, _ := p.recordType(shopify, typeVariant)
-		mug.fields["title"] = "Bulk mug"
 		p.sides[shopify].server.Edit(func(e simkit.Editor) { err = compareRecord(mug, variant, p.find(e, typeVariant, "MUG")) })
 		holds, listErr := admin.NewClient(p.sides[stripe].Socket).Holds(ctx, nil)
 		if len(holds) != 1 || !strings.Contains(holds[0].Message, "tiered") {

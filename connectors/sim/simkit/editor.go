@@ -36,6 +36,8 @@ type RecordType struct {
 	Pact, Record string
 	// Fields lists the pact's fields that the system has.
 	Fields []string
+	// Own lists those of Fields that mean something else here, and so are not kept equal, such as the name of a product in Stripe.
+	Own []string
 	// ReadOnly means that the system only sends these records, as with payments. A person can still
 	// create them.
 	ReadOnly bool

@@ -22,7 +22,7 @@ type values = map[string]value.Value
 
 func recordTypes() []simkit.RecordType {
 	return []simkit.RecordType{
-		{Pact: "catalog", Record: "variant", Fields: []string{"sku", "title", "price"}},
+		{Pact: "catalog", Record: "variant", Fields: []string{"sku", "title", "price"}, Own: []string{"title"}},
 		{Pact: "order", Record: "customer", Fields: []string{"email", "first_name", "last_name", "phone"}},
 		{Pact: "order", Record: "payment", Fields: []string{"customer", "order_number", "amount", "status", "created_at"}, ReadOnly: true},
 		{Pact: "order", Record: "refund", Fields: []string{"payment", "amount", "status", "created_at"}, ReadOnly: true},
