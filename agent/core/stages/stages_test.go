@@ -109,7 +109,10 @@ func TestConfirm(t *testing.T) {
 		{"the system has ignored the write", append(wrote(plan.IntentDone, "printer"), func(s *facts) { s.record(s.ID).Write.Receipt.Revision = "r1" }), "hold title value.overridden"},
 		{"the record no longer matches", given{edited("title", value.Text("other"))}, "stop sharing"},
 		{"it has become restricted", given{edited("title", value.Text("secret"))}, "stop sharing; hold " + model.CodeRestricted},
-		{"its match fails", given{edited("title", value.Text("broken")), received("consent", unsubscribed)}, "stop sharing; hold match.failed"},
+		{"its match fails", given{edited("title", value.Text("broken")), received("title", scanner)}, "stop sharing; hold match.failed"},
+		{"it still gets an unsubscribe", given{
+			edited("title", value.Text("broken")), received("consent", unsubscribed),
+		}, "stop sharing; hold match.failed; update consent=unsubscribed"},
 		{"it is erased", given{edited("title", scanner), func(s *facts) { s.record(s.ID).Registers[0].Received.Erased = true }}, ""},
 		{"its key belongs to another record now", given{edited("title", scanner), func(s *facts) {
 			s.Shadow.Created, s.Rec.Created = nowMillis-time.Hour.Milliseconds(), time.UnixMilli(nowMillis)
