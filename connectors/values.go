@@ -45,6 +45,14 @@ type Address struct {
 	Country string
 }
 
+// Street returns both lines of a as one line.
+func (a Address) Street() string {
+	if a.Line1 == "" || a.Line2 == "" {
+		return a.Line1 + a.Line2
+	}
+	return a.Line1 + ", " + a.Line2
+}
+
 // parts returns the parts of a by their keys in a value.
 func (a *Address) parts() map[string]*string {
 	return map[string]*string{

@@ -128,7 +128,7 @@ type fieldFile struct {
 	// For money, addresses and items.
 	Currency string        `yaml:"currency" as:"currency" doc:"currency of a local field that has only an amount; a received amount in another currency is held"`
 	InForce  bool          `yaml:"in_force" doc:"the system has only one price, so it gets sale_price while a sale runs. A lower price that is entered there meanwhile changes the sale, and any other ends it; default false"`
-	Parts    yamlfile.Node `yaml:"parts" as:"parts" doc:"a local field or a rule for amount and currency, or for the parts of an address: name, company, line1, line2, city, region, postal_code, country, phone. With field, the names are keys inside that field"`
+	Parts    yamlfile.Node `yaml:"parts" as:"parts" doc:"a local field or a rule for amount and currency, or for the parts of an address: name, company, line1, line2, city, region, postal_code, country, phone. If line1 and line2 name the same field, it gets both lines. With field, the names are keys inside that field"`
 	Items    yamlfile.Node `yaml:"items" as:"parts" doc:"a part of the local item or a rule for each field of the pact's items; default: all of them, with the same names"`
 	// For consent.
 	OptOut bool          `yaml:"opt_out" doc:"the consent is a local boolean in which true means unsubscribed. False is read as empty, so clearing it is no opt-in"`

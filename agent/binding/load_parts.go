@@ -101,6 +101,10 @@ func (l *loader) parts(n yamlfile.Node, r *mapping.Rule) bool {
 			}
 			continue
 		}
+		if r.Field.Type == pact.TypeAddress && f.Name == "line2" && node.AsText() != "" && node.AsText() == n.Child("line1").AsText() {
+			r.JoinsLines = true
+			continue
+		}
 		part := l.part(node, f, r.Direction)
 		if part == nil {
 			valid = false

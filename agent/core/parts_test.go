@@ -40,7 +40,7 @@ fields:
 func (w *world) newContactSystem(caps connectors.Capabilities) *memory.System {
 	var schema []connectors.FieldSchema
 	for kind, names := range map[connectors.FieldKind]string{
-		connectors.FieldText: "email backup title consent city", connectors.FieldBool: "opted_out", connectors.FieldNumber: "amount",
+		connectors.FieldText: "email backup title consent city street", connectors.FieldBool: "opted_out", connectors.FieldNumber: "amount",
 		connectors.FieldTime:  "sale_starts sale_ends",
 		connectors.FieldMoney: "price sale_price", connectors.FieldAddress: "address", connectors.FieldItems: "guests", connectors.FieldRef: "parent",
 	} {
@@ -150,6 +150,21 @@ func TestEmailAddressesAreOneKeyInAnyCase(t *testing.T) {
 	if acme.holds()["email"].Key != invalid || len(globex.sys.Keys()) != 1 {
 		t.Errorf("the record with an invalid key is not held: %+v", acme.holds())
 	}
+}
+
+func TestOneFieldGetsBothLinesOfAStreet(t *testing.T) {
+	t.Parallel()
+	w := newContactWorld(t, 1, memory.All(), "address: address", "address: {parts: {line1: street, line2: street, city: city}}")
+	store, crm := w.sites[0], w.sites[1]
+	store.createAnn("address", connectors.Address{Line1: "1 Main St", Line2: "Apt 4", City: "Bostn"}.Value())
+	w.runUntilIdle()
+	crm.wantAnn("street", value.Text("1 Main St, Apt 4"))
+	crm.setAnn("city", value.Text("Boston"))
+	w.runUntilIdle()
+	store.wantAnn("address", connectors.Address{Line1: "1 Main St", Line2: "Apt 4", City: "Boston"}.Value())
+	crm.setAnn("street", value.Text("1 Main St, Apt 5"))
+	w.runUntilIdle()
+	store.wantAnn("address", connectors.Address{Line1: "1 Main St, Apt 5", City: "Boston"}.Value())
 }
 
 func TestUnmappedPartsSurviveTheInitialSync(t *testing.T) {

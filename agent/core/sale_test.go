@@ -135,9 +135,9 @@ func TestFirstSyncKeepsTheRegularPrice(t *testing.T) {
 }
 
 // newOffSaleWorld returns two stores that sell the record ann. Its title stands for the status of a product.
-func newOffSaleWorld(t *testing.T) (w *world, store, other *site) {
+func newOffSaleWorld(t *testing.T, caps connectors.Capabilities) (w *world, store, other *site) {
 	t.Helper()
-	w = newContactWorld(t, 1, memory.All(), storeRules, storeRules)
+	w = newContactWorld(t, 1, caps, storeRules, storeRules)
 	store, other = w.sites[0], w.sites[1]
 	sys := store.cfg.Systems["desk"]
 	sys.OffSale = &model.OffSale{Field: "title", Value: value.Text("archived")}
@@ -159,7 +159,7 @@ func (w *world) awaitListing() {
 
 func TestDeletedProductIsOffSaleUntilItIsRestored(t *testing.T) {
 	t.Parallel()
-	w, store, other := newOffSaleWorld(t)
+	w, store, other := newOffSaleWorld(t, memory.All())
 	w.must(store.sys.Delete(ann))
 	w.awaitListing()
 	other.wantAnn("title", value.Text("archived"))
@@ -177,10 +177,30 @@ func TestDeletedProductIsOffSaleUntilItIsRestored(t *testing.T) {
 
 func TestProductThatIsEnteredAgainStaysOnSale(t *testing.T) {
 	t.Parallel()
-	w, store, other := newOffSaleWorld(t)
+	w, store, other := newOffSaleWorld(t, memory.All())
 	w.must(store.sys.Delete(ann))
 	w.runUntilIdle()
 	store.createAnn("title", value.Text("active"))
 	w.awaitListing()
 	other.wantAnn("title", value.Text("active"))
+}
+
+func TestProductThatVanishesIsOffSaleUntilItIsBack(t *testing.T) {
+	t.Parallel()
+	caps := memory.All()
+	caps.DeleteEvidence = false
+	w, store, other := newOffSaleWorld(t, caps)
+	before := store.sys.Snapshot()
+	w.must(store.sys.Delete(ann))
+	store.observe(ann)
+	for range 20 {
+		w.skip(10 * time.Second)
+		w.shuffle(50)
+	}
+	other.wantAnn("title", value.Text("archived"))
+
+	store.sys.Restore(before)
+	w.awaitListing()
+	other.wantAnn("title", value.Text("active"))
+	store.wantHolds()
 }

@@ -8,7 +8,7 @@ const contactBinding = `fields:
   last_name: lastname
   phone: phone
   job_title: jobtitle
-  address: {parts: {line1: address, city: city, region: state, postal_code: zip, country: country}}
+  address: {parts: {line1: address, line2: address, city: city, region: state, postal_code: zip, country: country}}
   company: primary_company
   company_name: company
   consent:

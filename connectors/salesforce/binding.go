@@ -44,7 +44,7 @@ fields:
   company: AccountId          # of a contact
   company_name: Company       # of a lead
   address:
-    parts: {line1: MailingStreet, city: MailingCity, region: MailingState, postal_code: MailingPostalCode, country: MailingCountry}
+    parts: {line1: MailingStreet, line2: MailingStreet, city: MailingCity, region: MailingState, postal_code: MailingPostalCode, country: MailingCountry}
   # Salesforce records only an opt-out. A person without one has not thereby given consent.
   consent: {field: HasOptedOutOfEmail, opt_out: true}
 tests:
@@ -65,7 +65,7 @@ const companyBinding = `fields:
   website: Website
   phone: Phone
   address:
-    parts: {line1: BillingStreet, city: BillingCity, region: BillingState, postal_code: BillingPostalCode, country: BillingCountry}
+    parts: {line1: BillingStreet, line2: BillingStreet, city: BillingCity, region: BillingState, postal_code: BillingPostalCode, country: BillingCountry}
 tests:
   - name: the address is the billing address
     local: {BillingStreet: 1 Main St, BillingCity: Boston, BillingState: MA, BillingPostalCode: null, BillingCountry: US}

@@ -22,6 +22,9 @@ func (r *Rule) localAddress(v, current value.Value) value.Value {
 	if !ok {
 		return v
 	}
+	if r.JoinsLines {
+		a.Line1, a.Line2 = a.Street(), ""
+	}
 	old, _ := connectors.AddressOf(current)
 	codes, oldCodes := place.WithCodes(a), place.WithCodes(old)
 	switch {

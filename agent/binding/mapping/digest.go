@@ -19,6 +19,9 @@ func (r *Rule) WriteDigestInput(w io.Writer) {
 	if r.Reapply {
 		parts = append(parts, "reapply")
 	}
+	if r.JoinsLines {
+		parts = append(parts, "joins lines")
+	}
 	if r.Scale > 0 {
 		parts = append(parts, "scale", r.Scale.Format(1))
 	}

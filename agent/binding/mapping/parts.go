@@ -180,7 +180,11 @@ func (r *Rule) putItems(v, old value.Value) (next value.Value, changed bool, p *
 
 // MappedParts returns the names of the parts that the rule maps, or nil if it has no nested rules.
 func (r *Rule) MappedParts() []string {
-	return lists.Map(r.Parts, func(part *Rule) string { return string(part.Field.Name) })
+	names := lists.Map(r.Parts, func(part *Rule) string { return string(part.Field.Name) })
+	if r.JoinsLines {
+		names = append(names, "line2")
+	}
+	return names
 }
 
 // withoutUnmappedRefs clears, in each item of v, the references that the rule does not map. The core converts only mapped

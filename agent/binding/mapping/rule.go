@@ -135,6 +135,8 @@ type Rule struct {
 	// Nested is true if the Locals of Parts name entries inside this rule's only local field. Otherwise they name fields of the
 	// record.
 	Nested bool
+	// JoinsLines is true if the local field of an address's line1 has its line2 too. Parts then lacks line2.
+	JoinsLines bool
 	// IsPart is true if this rule is among the Parts of another rule.
 	IsPart bool
 	// SafetyStock is subtracted from a counter when it is written. Get does not add it, because the

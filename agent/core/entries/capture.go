@@ -109,6 +109,7 @@ func captureCollections(p *Planner, in *plan.Intent) {
 	}
 	saveAccount(p)
 	saveLossTime(p)
+	saveLooseFileTime(p)
 	var attachments *collectionCtx
 	files := loadNewFiles(p, in)
 	for _, rule := range filesLast(p.Sys.Binding.Collections()) {

@@ -86,6 +86,29 @@ func saveLossTime(p *Planner) {
 	}
 }
 
+// lostFileComments is the name under which a shadow's Accounts has the time up to which a lost store may have known the comments
+// of loose files.
+const lostFileComments = "\x00lost file comments"
+
+// saveLooseFileTime notes the time of the newest loose file, when the record is first read after a store was lost. A file becomes
+// loose when its comment is deleted, and only the lost store knew whether that comment was internal.
+func saveLooseFileTime(p *Planner) {
+	if !p.IsRebuilding() {
+		return
+	}
+	for _, file := range p.Rec.Attachments() {
+		if file.Loose {
+			raiseAccountTime(p, lostFileComments, max(1, model.Millis(file.At)))
+		}
+	}
+}
+
+// predatesRebuild reports whether a loose file is no newer than the time that saveLooseFileTime has noted.
+func predatesRebuild(p *Planner, file *connectors.Entry) bool {
+	millis, lost := p.Shadow.Accounts.Lookup(lostFileComments)
+	return lost && model.Millis(file.At) <= millis
+}
+
 // unshareMissingOriginals runs when the record is first read after a store was lost. It finds the shared entries whose originals
 // this record no longer has, and marks them as not shared. Otherwise a comment that was deleted after the backup would return in
 // every system. The remaining copies stay, because the lost links leave no proof that a user has deleted the original.

@@ -45,9 +45,9 @@ func isSamePerson(a, b connectors.Actor) bool {
 
 // maySendLoose reports whether a loose file may be sent: the binding sends all files, or the record's requester has attached the
 // file. The requester must be a customer, because a member of staff may have meant the file for a comment that the agent cannot
-// see.
+// see. Even a binding that sends all files keeps a file that was there when a lost store was rebuilt; see saveLooseFileTime.
 func maySendLoose(p *Planner, rule model.CollectionRule, file *connectors.Entry) bool {
-	if r, ok := rule.(model.FileRule); ok && r.SendsLoose() {
+	if r, ok := rule.(model.FileRule); ok && r.SendsLoose() && !predatesRebuild(p, file) {
 		return true
 	}
 	return p.Rec.Requester.Customer && isSamePerson(file.Author, p.Rec.Requester)

@@ -156,6 +156,19 @@ func holdWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLi
 		return true
 	}
 	h, held := p.Hold(e.child, l.field)
+	hold := model.Hold{
+		Record: e.child, Field: l.field, Key: p.Shadow.Key, Outgoing: true, Version: e.version,
+		Message: "the delete is not sent, because too many entries or records were deleted here at once",
+	}
+	// An operator's decision is lost with the store, so the entry's flag keeps it in the pact.
+	key := p.ChildKey(l.field, e.child, "")
+	if held && p.IsSkipped(&h) {
+		p.SetUnshared(key, true)
+	}
+	if !held && why != causeRedacted && p.Self.IsRecovered() && plan.IsUnshared(p.Planner, key) {
+		hold.Code = model.BrakeDeleteOut.Code()
+		return p.HoldUnlessApproved(hold)
+	}
 	// l.counted is true if another withdrawal of this read has passed the brake already.
 	if !held && (why == causeRedacted || why <= causeMissing && l.counted) {
 		return false
@@ -165,10 +178,7 @@ func holdWithdrawal(p *Planner, l *collectionCtx, e *entry, link *shadow.EntryLi
 	if why == causeAllMissing || why >= causeMissing && h.Code == model.BrakeRestored.Code() {
 		brake = model.BrakeRestored // only an operator can release this hold
 	}
-	stopped := p.ApplyBrake(brake, model.Hold{
-		Record: e.child, Field: l.field, Key: p.Shadow.Key, Outgoing: true, Version: e.version,
-		Message: "the delete is not sent, because too many entries or records were deleted here at once",
-	})
+	stopped := p.ApplyBrake(brake, hold)
 	l.counted = !stopped
 	return stopped
 }

@@ -46,7 +46,7 @@ func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 		p.DropApproval(p.Shadow.ID, "")
 		return
 	}
-	if holdDelete(p, &life, d) {
+	if RepeatSkip(p.Planner) || holdDelete(p, &life, d) {
 		return
 	}
 	// The deletion may not be sent, and the binding asks to undo such deletions.
@@ -58,7 +58,7 @@ func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 	var isOffSale bool
 	if !d.Sends && p.Sys.OffSale != nil {
 		var isHeld bool
-		if isOffSale, isHeld = takeOffSale(p, &life, d); isHeld {
+		if isOffSale, isHeld = takeDeletedOffSale(p, d); isHeld {
 			return
 		}
 	}
@@ -78,17 +78,28 @@ func CaptureDelete(p *plan.FieldPlanner, d plan.LocalDeletion) {
 	p.OpenHold(h)
 }
 
-// takeOffSale takes a deleted record of a catalog off sale in the other systems. Like a delete, that first waits for a record that may
+// takeDeletedOffSale takes a deleted record of a catalog off sale in the other systems. Like a delete, that first waits for a record that may
 // replace it, and for the brake. A part of a product that was deleted as a whole needs no change of its own.
-func takeOffSale(p *plan.FieldPlanner, life *crdt.Register, d plan.LocalDeletion) (isOffSale, isHeld bool) {
+func takeDeletedOffSale(p *plan.FieldPlanner, d plan.LocalDeletion) (isOffSale, isHeld bool) {
 	if deferDeleteIfMoving(p.Planner, d.Listed) {
 		return false, true
 	}
-	rule := p.Sys.OffSale
-	if d.WholeDeleted || rule.Field == "" {
-		return d.WholeDeleted, false
+	if d.WholeDeleted {
+		return true, false
 	}
-	h := p.OutgoingHold("", "more records were deleted here within an hour than the limit allows; the other systems still sell them")
+	return TakeOffSale(p)
+}
+
+// TakeOffSale sends the value that takes a deleted or missing record of a catalog off sale, unless the brake for deletes holds it.
+func TakeOffSale(p *plan.FieldPlanner) (isOffSale, isHeld bool) {
+	rule := p.Sys.OffSale
+	if rule == nil || rule.Field == "" {
+		return false, false
+	}
+	if v, _ := p.Readable(new(p.Desired(p.Key(rule.Field)))); v.Equal(rule.Value) {
+		return true, false
+	}
+	h, life := p.OutgoingHold("", "more records were deleted here within an hour than the limit allows; the other systems still sell them"), p.Life(p.ID)
 	if h.Version = life.Op.ID(); p.ApplyBrake(model.BrakeDeleteOut, h) {
 		return false, true
 	}
@@ -208,8 +219,27 @@ func SkipLocalDelete(p *plan.Planner, h *model.Hold) {
 		recreateRow(p)
 	default:
 		p.Transition(shadow.OnDeleteSkipped)
-		p.Do(plan.ReportAbsent{})
+		p.Do(plan.ReportAbsent{Absence: model.Absence{Discarded: true}})
 	}
+}
+
+// RepeatSkip detaches a missing record whose deletion an operator discarded before the store was lost or restored, and reports
+// whether it did.
+func RepeatSkip(p *plan.Planner) bool {
+	if !p.Self.IsRecovered() {
+		return false
+	}
+	a, _ := model.ParseAbsence(ownAbsence(p), nil)
+	if a.Discarded {
+		p.Transition(shadow.OnDeleteSkipped)
+	}
+	return a.Discarded
+}
+
+// ownAbsence returns the value of the system's absence register for the record, or null if it cannot be read.
+func ownAbsence(p *plan.Planner) value.Value {
+	v, _ := p.Readable(new(p.Desired(p.Key(crdt.AbsenceField(p.Config.Site, p.System)))))
+	return v
 }
 
 // CaptureUndelete marks a record as live again if this agent sent its delete and the local record is
@@ -257,13 +287,15 @@ func MarkPresent(p *plan.Planner) (stale bool) {
 }
 
 // presenceOf returns the value of the absence register, which tells the other sites whether their edits reach the record, for a
-// record that can be read. The value is null unless the system has closed the record for good.
+// record that can be read. The value is null unless the system has closed the record for good, or an operator has kept the record.
 func presenceOf(p *plan.Planner) value.Value {
+	if wasKept(p) {
+		return ownAbsence(p)
+	}
 	if !p.Rec.Final {
 		return value.Null()
 	}
-	r := p.Desired(p.Key(crdt.AbsenceField(p.Config.Site, p.System)))
-	if e, _ := model.ParseEnding(p.Open(&r.Op)); e.Closed { // the register keeps the time at which the record was closed
+	if e, _ := model.ParseEnding(ownAbsence(p), nil); e.Closed { // the register keeps the time at which the record was closed
 		return e.Value()
 	}
 	return model.Ending{Closed: true, AtMillis: p.Rec.Updated.Add(-p.ClockAhead).UnixMilli()}.Value()

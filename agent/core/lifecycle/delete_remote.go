@@ -58,6 +58,10 @@ func applyRemoteDelete(p *entries.Planner, d *plan.RemoteDeletion, life *crdt.Re
 	if life.Origin.IsZero() {
 		return // another system of this agent has deleted the record, and the hub has yet to accept that
 	}
+	if wasKept(p.Planner) { // the store has been lost or restored since
+		KeepLocalRecord(p.Planner)
+		return
+	}
 	h := model.Hold{Record: p.Shadow.ID, Key: p.Shadow.Key, Code: model.CodeDeletedElsewhere, Version: life.Op.ID()}
 	old, _ := p.Hold(p.Shadow.ID, "")
 	if old.Code == h.Code && old.Version == h.Version {
@@ -402,9 +406,23 @@ func emitLive(p *plan.Planner, life *crdt.Register, when plan.EditTime) (ok bool
 
 // KeepLocalRecord keeps the local copy of a record that was deleted elsewhere, and stops syncing it, at the request of an operator.
 func KeepLocalRecord(p *plan.Planner) {
-	if p.Shadow != nil {
-		pause(p, shadow.OnRemoteDelete)
+	if p.Shadow == nil {
+		return
 	}
+	pause(p, shadow.OnRemoteDelete)
+	if life := p.Life(p.ID); plan.IsValidDelete(&life) {
+		p.SetRegister(p.Key(crdt.AbsenceField(p.Config.Site, p.System)), model.KeptDespite(life.Op.ID()))
+	}
+}
+
+// wasKept reports whether [KeepLocalRecord] has kept the record against its present delete.
+func wasKept(p *plan.Planner) bool {
+	decision := ownAbsence(p)
+	if decision.IsNull() {
+		return false
+	}
+	life := p.Life(p.ID)
+	return decision.Equal(model.KeptDespite(life.Op.ID()))
 }
 
 // DeleteCommentID returns the ID of the entry for the delete policy's comment. life is the delete.

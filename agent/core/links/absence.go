@@ -216,8 +216,7 @@ func ReceiveRenewal(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Regist
 		return err
 	}
 	a, absent := decodeAbsence(t, &report)
-	// The zero Absence means that the copy is missing, and was neither merged, moved nor denied to the account.
-	wasDeletedBefore := absent && a == (model.Absence{}) && report.Op.Stamp < r.Op.Stamp
+	wasDeletedBefore := absent && a.MayBeDeletion() && report.Op.Stamp < r.Op.Stamp
 	isWriting := in != nil && in.AwaitsDriver()
 	if !wasDeletedBefore || isReturn || isWriting {
 		// Many systems do not list deletions, so only a read can show that the copy was deleted.

@@ -14,7 +14,12 @@ type Absence struct {
 	// Survivor is the shared record that now receives the absent record's entries, as after a merge of two tickets. It is zero
 	// if there is no such record.
 	Survivor crdt.RecordID
+	// Discarded is true if an operator has decided not to send the record's deletion. The decision thus outlasts the store.
+	Discarded bool
 }
+
+// MayBeDeletion reports whether the record is missing, and was neither merged, moved nor denied to the account.
+func (a Absence) MayBeDeletion() bool { return a == Absence{Discarded: a.Discarded} }
 
 // Value encodes a.
 func (a Absence) Value() value.Value {
@@ -24,6 +29,9 @@ func (a Absence) Value() value.Value {
 	}
 	if a.Denied {
 		parts["denied"] = value.Bool(true)
+	}
+	if a.Discarded {
+		parts["discarded"] = value.Bool(true)
 	}
 	if !a.Survivor.IsZero() {
 		parts["survivor"] = value.Bytes(a.Survivor[:])
@@ -41,7 +49,8 @@ func ParseAbsence(v value.Value, err error) (a Absence, absent bool) {
 	}
 	moved, _ := v.Get("moved")
 	denied, _ := v.Get("denied")
-	a.Merged, a.Moved, a.Denied = merged.AsBool(), moved.AsBool(), denied.AsBool()
+	discarded, _ := v.Get("discarded")
+	a.Merged, a.Moved, a.Denied, a.Discarded = merged.AsBool(), moved.AsBool(), denied.AsBool(), discarded.AsBool()
 	if id, _ := v.Get("survivor"); len(id.AsBytes()) == len(a.Survivor) {
 		a.Survivor = crdt.RecordID(id.AsBytes())
 	}
@@ -67,6 +76,12 @@ func ParseEnding(v value.Value, err error) (e Ending, ended bool) {
 	closed, ended := v.Get("closed")
 	at, _ := v.Get("at")
 	return Ending{Closed: closed.AsBool(), AtMillis: at.AsInt()}, ended && err == nil
+}
+
+// KeptDespite returns the value of a crdt.AbsenceField which says that an operator has kept the local record although another
+// system has deleted it. deletion is the op of that delete. The decision thus outlasts the store.
+func KeptDespite(deletion crdt.OpID) value.Value {
+	return value.Map(map[string]value.Value{"kept": value.Bytes(crdt.AppendOpID(nil, deletion))})
 }
 
 // KeyChange reports to other sites that a row still exists, but under another primary key. A crdt.AbsenceField may contain a

@@ -171,6 +171,9 @@ func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 	if !e.Skip || !h.Outgoing && record == h.Record {
 		return nil
 	}
+	if ofEntry { // the read of the entry's record notes the decision in the pact
+		return waits.EnqueueKey(t, h.System, h.Key)
+	}
 	if kind == model.BrakeRestored && h.Field == "" {
 		if err := undeleteParents(t, h); err != nil {
 			return err

@@ -292,6 +292,8 @@ func applyTask(r *run, task plan.Task) error {
 			return refs.RewriteReferrers(t, plan.LocalPlace(system, r.Shadow.Key))
 		}
 		return refs.RewriteReferrers(t, plan.LocalPlace(system, r.Rec.Key))
+	case plan.RereadParts:
+		return refs.RereadParts(t, plan.LocalPlace(system, r.Rec.Key))
 	case plan.ReleaseKey:
 		return links.ReleasePrimaryKey(t, system, id)
 	case plan.OfferUniqueValues:

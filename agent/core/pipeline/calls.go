@@ -38,6 +38,7 @@ func ReadFailed(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, work waits.Wo
 	} else if loadLink(r); e.Fault.Class == connectors.ClassNotFound && r.err == nil {
 		// A linked record that is not found may live on as an unlinked record with the same natural key, its replacement.
 		p.Call.Replacement, r.err = refs.FindReplacement(t, r.System, r.Pact, id)
+		p.Call.WholeDeleted = isWholeDeleted(r)
 		loadUnsubscribes(r)
 	}
 	runRule(r, func(p *stages.CallInput) { stages.ReadFailed(p, e) }, p)
@@ -130,8 +131,9 @@ func runOfKey(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) *
 
 // loadCall loads the facts about a read or write that has ended. fault may be nil.
 func loadCall(r *run, fault *model.Fault, work waits.WorkState) plan.CallFacts {
-	// With NotesEnds, the hold of a missing record is quiet while the brake for deletes allows it.
-	if fault != nil && fault.Class == connectors.ClassNotFound && r.Sys.NotesEnds {
+	// With NotesEnds, the hold of a missing record is quiet while the brake for deletes allows it. That brake also limits how many
+	// missing products are taken off sale.
+	if fault != nil && fault.Class == connectors.ClassNotFound && (r.Sys.NotesEnds || r.Sys.OffSale != nil) {
 		r.Allowed.DeleteOut = r.allowance(model.BrakeDeleteOut)
 	}
 	t, key := r.t, r.Rec.Key

@@ -271,19 +271,20 @@ func loadLocalDeletion(r *run) (d plan.LocalDeletion) {
 	if h, _ := r.Hold(r.ID, ""); h.Code == model.CodeMaybeMoved {
 		d.Listed = get(waits.PollListingProcessed(r.t, r.System, h.SinceMillis+lifecycle.MoveWait(&r.Sys.Capabilities).Milliseconds()))(r)
 	}
-	if rule := r.Sys.OffSale; rule != nil && rule.Whole != "" && !d.Sends {
-		d.WholeDeleted = isTargetDeleted(r, rule.Whole)
-	}
+	d.WholeDeleted = !d.Sends && isWholeDeleted(r)
 	return d
 }
 
-// isTargetDeleted reports whether the record to which the reference f points was deleted in its system.
-func isTargetDeleted(r *run, f crdt.Field) bool {
-	field, ok := r.Pact.Field(f)
+// isWholeDeleted reports whether the record is a part of a product that was deleted in its system; see model.OffSale.
+func isWholeDeleted(r *run) bool {
+	if r.Sys.OffSale == nil {
+		return false
+	}
+	field, ok := r.Pact.Field(r.Sys.OffSale.Whole)
 	if !ok {
 		return false
 	}
-	ref, _, err := record.SharedValue(r.t, r.KeyOf(r.ID, f))
+	ref, _, err := record.SharedValue(r.t, r.KeyOf(r.ID, field.Name))
 	system, id := r.Sys.Targets[r.Pact.Target(field)], plan.RecordIDOf(ref)
 	if r.check(err); system == "" || id.IsZero() {
 		return false

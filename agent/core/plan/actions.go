@@ -338,6 +338,8 @@ const (
 	ForgetTarget
 	// RewriteReferrers has all references to the local record written again. The record is about to be created anew, with another key.
 	RewriteReferrers
+	// RereadParts queues the parts of a product, such as its variants, if their system reports no deletions.
+	RereadParts
 	// ReleaseKey queues the rows and the shared records that are waiting for this record's primary key.
 	ReleaseKey
 	// OfferUniqueValues lets creates claim the unique values of this row, whose delete must wait because other rows refer to it;

@@ -33,6 +33,8 @@ type CallFacts struct {
 	// Replacement is set if the system no longer finds the linked record, but has an unlinked record in scope with the same
 	// natural key. It is the key of that record; see [LocalDeletion].
 	Replacement connectors.Key
+	// WholeDeleted is as in [LocalDeletion], for a linked record that the system no longer finds.
+	WholeDeleted bool
 	// Copy is set if the record is the copy of an erased record.
 	Copy *ErasedCopy
 	// Duplicate is set if the record is a second copy, made by a create that timed out and took effect after its retry.

@@ -27,7 +27,8 @@ func mergeLossyEdit(p *FieldPlanner, f crdt.Field, observed model.Tuple, c *chan
 	}
 	if field := p.PactField(f); field.Type.HasParts() {
 		if before, problem := p.Sys.Binding.Get(f, sh.Observed.Tuple()); problem == nil && !hasMoved(before, val) {
-			val, _ = mergeParts(field, before, val, had) // parts that the user did not change stay as in the pact
+			// Parts that the user did not change stay as in the pact.
+			val, _ = mergeParts(field, withSplitStreet(before, had), withSplitStreet(val, had), had)
 		}
 		return val, nil
 	}

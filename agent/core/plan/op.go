@@ -200,13 +200,19 @@ func (p *Planner) SetRegister(key crdt.Key, v value.Value) {
 // SetUnshared sets or clears the flag by which the system says that it no longer shares key's record or entry; see
 // [crdt.UnsharedField].
 func (p *Planner) SetUnshared(key crdt.Key, unshared bool) {
-	key.Field = crdt.UnsharedField(p.Config.Site, p.System)
-	if !unshared && p.DesiredID(key).IsZero() {
-		return
-	}
-	if v, _ := p.Readable(new(p.Desired(key))); v.AsBool() != unshared {
+	if IsUnshared(p, key) != unshared {
 		// The op counts toward the limit on what one step may store; see [MaxStepBytes].
 		p.SpendRow()
-		p.SetRegister(key, value.Bool(unshared))
+		p.SetRegister(key.Sibling(crdt.UnsharedField(p.Config.Site, p.System)), value.Bool(unshared))
 	}
+}
+
+// IsUnshared reports whether the flag of [Planner.SetUnshared] is set.
+func IsUnshared(p *Planner, key crdt.Key) bool {
+	key.Field = crdt.UnsharedField(p.Config.Site, p.System)
+	if p.DesiredID(key).IsZero() {
+		return false
+	}
+	v, _ := p.Readable(new(p.Desired(key)))
+	return v.AsBool()
 }

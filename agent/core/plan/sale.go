@@ -111,3 +111,20 @@ func SendLastValue(p *FieldPlanner, f crdt.Field, v value.Value) bool {
 	p.Do(WakeOtherSystems)
 	return true
 }
+
+// LookForRemovedParts has the variants of a product read again if its list of them has changed. A store may keep no other trace of
+// a variant that was removed. It must precede [Capture].
+func LookForRemovedParts(p *FieldPlanner) {
+	if p.Sys.OffSale == nil {
+		return
+	}
+	for _, f := range p.Sys.Binding.Fields() {
+		if field, ok := p.Pact.Field(f); !ok || !field.Identifies {
+			continue
+		}
+		observed, complete := p.Observed(f)
+		if was := p.Shadow.Field(f).Observed; complete && was != "" && !was.Equal(observed) {
+			p.Do(RereadParts)
+		}
+	}
+}

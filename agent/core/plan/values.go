@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -219,7 +220,7 @@ func WithUnmappedParts(b model.Binding, p *pact.Pact, f crdt.Field, val value.Va
 		if hasMoved(full, val) { // an apartment's number would be wrong at the new address
 			mapped = append(slices.Clip(mapped), "line2", "city", "region", "postal_code", "country")
 		}
-		return addUnmapped(val, full, mapped)
+		return addUnmapped(withSplitStreet(val, full), full, mapped)
 	}
 	items, others := MergeElements(val), MergeElements(full)
 	for i, j := range PairItems(field.Key, items, others) {
@@ -239,6 +240,18 @@ func hasMoved(before, after value.Value) bool {
 		return !old.IsNull() && !now.IsNull() && !old.Equal(now)
 	}
 	return changes("line1") && (changes("city") || changes("postal_code"))
+}
+
+// withSplitStreet returns the address val with the two lines of full, if val has both of them in its first line. It returns
+// any other value unchanged.
+func withSplitStreet(val, full value.Value) value.Value {
+	local, _ := connectors.AddressOf(val)
+	shared, _ := connectors.AddressOf(full)
+	if shared.Line2 == "" || local.Line2 != "" || local.Line1 != shared.Street() {
+		return val
+	}
+	local.Line1, local.Line2 = shared.Line1, shared.Line2
+	return local.Value()
 }
 
 // addUnmapped returns the map v, together with the entries of full that v lacks and whose names are not in mapped.

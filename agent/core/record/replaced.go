@@ -48,7 +48,7 @@ func keepUnsentDelete(t *txn.Txn, op *crdt.Op, edit *plan.Op) {
 	switch a, absent := model.ParseAbsence(edit.Value, nil); {
 	case edit.Restores:
 		l.Code = journal.WasUndeleted
-	case absent && a == model.Absence{}:
+	case absent && a.MayBeDeletion():
 		l.Code = journal.WasDeleted
 	default:
 		return

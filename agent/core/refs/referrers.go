@@ -134,13 +134,28 @@ func findReference(t *txn.Txn, referrer, target plan.Place) (none plan.Place, er
 // RewriteReferrers makes the agent write the ordered references to the deleted local record target again. Each write waits
 // until the target has been created anew.
 func RewriteReferrers(t *txn.Txn, target plan.Place) error {
+	return eachReferrer(t, target, func(referrer plan.Place) error { return rewriteReferences(t, referrer, target) })
+}
+
+// RereadParts carries out [plan.RereadParts] for the local record whole.
+func RereadParts(t *txn.Txn, whole plan.Place) error {
+	return eachReferrer(t, whole, func(part plan.Place) error {
+		if sys := t.Config.Systems[part.System]; sys.OffSale == nil || sys.OffSale.Field == "" || sys.Capabilities.DeleteEvidence {
+			return nil
+		}
+		return waits.EnqueueIfLinked(t, part.System, part.ID())
+	})
+}
+
+// eachReferrer calls visit for the index entries under target, some of which may be outdated. visit may change the store.
+func eachReferrer(t *txn.Txn, target plan.Place, visit func(referrer plan.Place) error) error {
 	var referrers []plan.Place
 	err := table.Referrers.Range(target.System, target.Item.String()).Keys(t.Tx, func(row table.Key) error {
 		referrers = append(referrers, plan.SharedPlace(row.Text(2), row.ID(3)))
 		return nil
 	})
 	for i := 0; err == nil && i < len(referrers); i++ {
-		err = rewriteReferences(t, referrers[i], target)
+		err = visit(referrers[i])
 	}
 	return err
 }

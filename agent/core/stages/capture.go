@@ -71,6 +71,7 @@ func captureEdits(p *Planners, replaced []crdt.Field) (out Captured) {
 	if p.Sys.ShareNumber {
 		p.SetRegister(plan.NumberOf(p.Planner))
 	}
+	plan.LookForRemovedParts(p.Fields)
 	out.unsettled = plan.Capture(p.Fields, open, replaced)
 	plan.DiscardSkippedEdits(p.Fields, open)
 	plan.KeepEditTimes(p.Fields)

@@ -108,12 +108,16 @@ func handleMissing(p *CallInput, fault *model.Fault) {
 		readAgain(p, 0)
 	case lifecycle.ConfirmMissing(p.Fields, fault):
 		// The agent or another site has deleted the record, so its absence is expected.
+	case notFound && lifecycle.RepeatSkip(p.Planner):
+		// An operator has decided on the record's absence.
 	case p.HoldCode(p.ID) == model.BrakeRestored.Code():
 		// The hold of a restored record stays, together with the operator's decision on it.
 		readAgain(p, p.Config.MaxRetryDelay())
 	case notFound && p.Call.Attempts < maxReloadReads && lifecycle.AwaitsSearch(p.Planner):
 		// The search for absent rows is about to report the row as deleted, unless it comes back.
 		readAgain(p, 0)
+	case takeMissingOffSale(p, fault):
+		// The brake holds the record until an operator decides.
 	case !holdAbsent(p, fault):
 		// The record is held, and is not read again.
 	case p.Call.Replacement != "":
@@ -122,6 +126,19 @@ func handleMissing(p *CallInput, fault *model.Fault) {
 	default:
 		readAgain(p, 0)
 	}
+}
+
+// takeMissingOffSale takes a record of a catalog off sale in the other systems once it has been missing for about a minute. Some
+// stores keep no trace of a deletion, and a product that is only hidden is not on sale either. The record's own value is sent
+// again if it comes back.
+func takeMissingOffSale(p *CallInput, fault *model.Fault) (isHeld bool) {
+	isGone := fault.Class == connectors.ClassNotFound && fault.MergedInto == "" && p.Call.Replacement == ""
+	isDue := p.Call.Attempts >= maxQuietReads || p.HoldCode(p.ID) == model.BrakeDeleteOut.Code() ||
+		p.Record(p.ID).Holds.Approval("").Kind == model.Approved
+	if isGone && isDue && !p.Call.WholeDeleted {
+		_, isHeld = lifecycle.TakeOffSale(p.Fields)
+	}
+	return isHeld
 }
 
 // readAgain queues a record that the system has not returned. The delay grows with each attempt, and is normally no shorter than
