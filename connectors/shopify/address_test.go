@@ -39,9 +39,7 @@ func TestStateArrivesAndIsReadAsWritten(t *testing.T) {
 		{"JP", "東京都", "JP-13"},
 		{"IE", "Co. Cork", "CO"},
 		{"CN", "Tibet", "YZ"},
-		{"DE", "Bayern", ""},    // Shopify has no provinces there
-		{"IT", "Lombardia", ""}, // a region, and not a province
-		{"US", "Mass.", ""},
+		{"DE", "Bayern", ""}, // Shopify has no provinces there
 	} {
 		t.Run(fmt.Sprint(tc), func(t *testing.T) {
 			s, address := unlimited(t), addressIn(tc[0], tc[1])
@@ -68,14 +66,22 @@ func TestStateArrivesAndIsReadAsWritten(t *testing.T) {
 	}
 }
 
+func TestAddressWithAnUnknownStateIsRejected(t *testing.T) {
+	customers := unlimited(t).open("customer")
+	key := customers.create(values{"last_name": text("King"), "address": addressIn("US", "MA")})
+	for _, address := range []value.Value{addressIn("IT", "Lombardia"), addressIn("US", "Mass.")} {
+		wantError(t, customers.update(key, values{"address": address}), connectors.ClassInvalid, "address")
+		customers.want(key, values{"address": addressIn("US", "MA")})
+	}
+}
+
 func TestProvinceThatAPersonChooses(t *testing.T) {
 	moved := connectors.Address{City: "Kiel", Country: "DE"}.Value()
 	for name, tc := range map[string]struct{ written, entered, want value.Value }{
-		"an ISO code":               {value.Null(), addressIn("JP", "JP-13"), addressIn("JP", "JP-13")},
-		"Shopify's own code":        {value.Null(), addressIn("MX", "Q ROO"), addressIn("MX", "Quintana Roo")},
-		"in place of another":       {addressIn("IT", "Milan"), addressIn("IT", "RM"), addressIn("IT", "RM")},
-		"in place of a refused one": {addressIn("US", "Mass."), addressIn("US", "MA"), addressIn("US", "MA")},
-		"none, in another city":     {addressIn("DE", "Bayern"), moved, moved},
+		"an ISO code":           {value.Null(), addressIn("JP", "JP-13"), addressIn("JP", "JP-13")},
+		"Shopify's own code":    {value.Null(), addressIn("MX", "Q ROO"), addressIn("MX", "Quintana Roo")},
+		"in place of another":   {addressIn("IT", "Milan"), addressIn("IT", "RM"), addressIn("IT", "RM")},
+		"none, in another city": {addressIn("DE", "Bayern"), moved, moved},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := unlimited(t)

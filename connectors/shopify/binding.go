@@ -7,8 +7,11 @@ const productBinding = `fields:
   title: title
   description: description
   status:
-    field: status
-    map: {draft: draft, active: [active, unlisted], archived: archived}
+    fields: [status, offline]  # offline: on sale, but not in the online store
+    map:
+      draft: [[draft, false], [active, true], [unlisted, true]]
+      active: [[active, false], [unlisted, false]]
+      archived: [[archived, false]]
   visibility: visibility  # any restriction makes an active product unlisted
   tags: tags
   kind: kind
@@ -19,8 +22,11 @@ const productBinding = `fields:
   categories: categories  # collections
 tests:
   - name: an unlisted product is on sale
-    local: {status: unlisted}
+    local: {status: unlisted, offline: false}
     expect: {sent: {status: active}}
+  - name: a product for the till is not on sale elsewhere
+    local: {status: active, offline: true}
+    expect: {sent: {status: draft}}
 `
 
 const variantBinding = `fields:

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/place"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
@@ -83,6 +84,7 @@ func (c *customers) updateCustomer(ctx context.Context, w connectors.Write, inpu
 	if old := text(current, "defaultEmailAddress", "marketingState"); setsConsent && state == nil && old != "" && old != "NOT_SUBSCRIBED" && old != "INVALID" {
 		return nil, c.invalid(fieldConsent, "Shopify cannot remove a consent; unsubscribe the customer instead")
 	}
+	lateNotes := node{}
 	if notes, ok := takeRegionNotes(input)[fieldAddress]; ok {
 		stored := regionNotesOf(current, fieldAddress)
 		// The mutation of the address comes later and may fail, so an address that moves keeps its note.
@@ -90,15 +92,22 @@ func (c *customers) updateCustomer(ctx context.Context, w connectors.Write, inpu
 		if old, ok := currentNote(current["defaultAddress"], stored); ok && old.Locality != localityOf(a.Country, a.City, a.PostalCode) {
 			notes = append(notes, old)
 		}
-		if !slices.Equal(notes, stored) {
+		switch {
+		case slices.Equal(notes, stored):
+		case a.Region != "" && hasProvinces(a.Country) && place.StateCode(a) == "": // Shopify may reject the state
+			addRegionNotes(lateNotes, fieldAddress, notes)
+		default:
 			addRegionNotes(input, fieldAddress, notes)
 		}
 	}
+	update := func(input node) mutation {
+		input["id"] = id
+		return mutation{byKey: true, request: request{op, `mutation UpdateCustomer($input: CustomerInput!) {
+			customerUpdate(input: $input) { customer { ...fields } ` + userErrors + ` } } ` + c.fragment(w.Select), node{"input": input}}}
+	}
 	var mutations []mutation
 	if len(input) > 0 { // first, because a consent needs the e-mail address
-		input["id"] = id
-		mutations = append(mutations, mutation{byKey: true, request: request{op, `mutation UpdateCustomer($input: CustomerInput!) {
-			customerUpdate(input: $input) { customer { ...fields } ` + userErrors + ` } } ` + c.fragment(w.Select), node{"input": input}}})
+		mutations = append(mutations, update(input))
 	}
 	if state != nil {
 		mutations = append(mutations, mutation{byKey: true, field: fieldConsent, request: request{
@@ -109,6 +118,9 @@ func (c *customers) updateCustomer(ctx context.Context, w connectors.Write, inpu
 	}
 	if addressID := text(current, "defaultAddress", "id"); setsAddress && (address != nil || addressID != "") {
 		mutations = append(mutations, mutation{field: fieldAddress, request: addressRequest(op, id, addressID, address)})
+	}
+	if len(lateNotes) > 0 {
+		mutations = append(mutations, update(lateNotes))
 	}
 	return mutations, nil
 }

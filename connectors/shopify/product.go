@@ -18,6 +18,7 @@ const (
 	fieldCategories = "categories"
 	fieldImages     = "images"
 	fieldKind       = "kind"
+	fieldOffline    = "offline"
 	fieldOptions    = "options"
 	fieldSKUs       = "skus"
 	fieldVisibility = "visibility"
@@ -30,7 +31,7 @@ const (
 	stateKey   = "state"
 	stateField = `state: metafield(namespace: "` + metafieldNamespace + `", key: "` + stateKey + `") { value }`
 
-	kindFields    = `isGiftCard hasVariantsThatRequiresComponents`
+	kindFields    = `isGiftCard requiresSellingPlan hasVariantsThatRequiresComponents`
 	mediaFields   = `nodes { id mediaContentType ... on MediaImage { image { url } } }`
 	galleryFields = `media(first: 250) { ` + mediaFields + ` }`
 	// memberFields selects what a product needs to know about each of its variants.
@@ -42,7 +43,7 @@ const (
 var productSelections = map[string]string{
 	"handle": "handle", fieldTitle: "title", "description": "descriptionHtml", fieldStatus: "status", fieldTags: "tags", "vendor": "vendor",
 	"product_type": "productType", fieldKind: kindFields, fieldOptions: varietyFields, fieldSKUs: varietyFields, fieldImages: galleryFields,
-	fieldVisibility: "status", fieldCategories: `collections(first: 50) { nodes { ` + collectionFields + ` } }`,
+	fieldVisibility: "status", fieldOffline: "status publishedAt", fieldCategories: `collections(first: 50) { nodes { ` + collectionFields + ` } }`,
 }
 
 // productState holds what the agent wrote to a product and Shopify has no place for.
@@ -108,6 +109,7 @@ func newProducts(c *connection) *products {
 			description,
 			enumField(fieldStatus, "$status", fieldStatus, []string{"active", "draft", "archived", "unlisted"}),
 			derivedField(fieldVisibility, connectors.FieldEnum, "catalog", "search", "hidden"),
+			derivedField(fieldOffline, connectors.FieldBool),
 			tagsField(),
 			textField("vendor", "", "", maxName),
 			textField("product_type", "productType", "", maxName),
@@ -127,7 +129,7 @@ func ownKind(product any) string {
 	switch {
 	case at(product, "hasVariantsThatRequiresComponents") == true:
 		return catalog.Bundle
-	case at(product, "isGiftCard") == true:
+	case at(product, "isGiftCard") == true, at(product, "requiresSellingPlan") == true:
 		return catalog.Other
 	}
 	return catalog.Goods
@@ -157,6 +159,13 @@ func (p *products) derive(ctx context.Context, n node) error {
 			n["$status"] = statusActive
 		}
 		n["$visibility"] = visibilityOf(n)
+	}
+	if _, ok := n["publishedAt"]; ok {
+		offline, err := p.isOffline(ctx, n, text(n, fieldStatus))
+		if err != nil {
+			return err
+		}
+		n["$offline"] = offline
 	}
 	if _, ok := n["isGiftCard"]; ok {
 		if n["$kind"] = ownKind(n); n["$kind"] == catalog.Goods {
@@ -263,6 +272,9 @@ func (p *products) updateProduct(ctx context.Context, w connectors.Write, input 
 		if media, err = p.encode(ctx, current, w, &s, input); err != nil {
 			return nil, err
 		}
+		if err := p.publishIfWritten(ctx, current, w, input); err != nil {
+			return nil, err
+		}
 	}
 	input["id"] = globalID(p.typeName, w.Key)
 	if _, ok := input["handle"]; ok {
@@ -281,6 +293,10 @@ func (p *products) encode(ctx context.Context, current node, w connectors.Write,
 	encodeVisibility(current, w, s, input)
 	for name, v := range w.Fields {
 		switch name {
+		case fieldOffline:
+			if v.AsBool() {
+				return nil, p.invalid(name, "Entente does not remove a product from the online store; write the status draft instead")
+			}
 		case fieldSKU:
 			s.SKU = v.AsText()
 		case fieldSKUs:

@@ -18,7 +18,7 @@ import (
 
 // Shopify has a list of provinces for about 40 countries. There, it rejects an address with another province. Elsewhere it
 // ignores the province. The API has no query for these lists, but converts the name of a province to its code. A write
-// therefore tries the spellings of a state in turn, and at last leaves the state out.
+// therefore tries the spellings of a state in turn, and is rejected if none fits.
 // https://shopify.dev/docs/api/admin-graphql/2026-07/input-objects/MailingAddressInput
 
 // The countries that have provinces, by the form of Shopify's codes. https://github.com/Shopify/worldwide
@@ -78,7 +78,7 @@ type regionNote struct {
 	// Locality is the result of localityOf. The note does not apply to an address elsewhere.
 	Locality string `json:"locality"`
 	Region   string `json:"region"`
-	// Refused means that the address was written without a province.
+	// Refused means that an earlier version has written the address without a province.
 	Refused bool `json:"refused,omitempty"`
 }
 
@@ -158,7 +158,7 @@ func (r *resource) encodeProvinces(fields map[string]value.Value, input node, re
 		}
 		readsAsWritten := a.Region == "" || place.UsesStateCodes(a.Country) && n == 0 && inputs[0]["provinceCode"] == a.Region
 		if notes[f.Name] = []regionNote{}; !readsAsWritten {
-			notes[f.Name] = []regionNote{{localityOf(a.Country, a.City, a.PostalCode), a.Region, n >= len(inputs)}}
+			notes[f.Name] = []regionNote{{Locality: localityOf(a.Country, a.City, a.PostalCode), Region: a.Region}}
 		}
 	}
 	if len(notes) > 0 {
@@ -186,12 +186,9 @@ func (r *resource) write(ctx context.Context, w connectors.Write) connectors.Wri
 			return result
 		}
 		a, _ := connectors.AddressOf(w.Fields[e.Field])
-		remaining := len(provinceInputs(a)) - rejections[e.Field]
-		if remaining == 0 {
+		if rejections[e.Field]++; rejections[e.Field] >= len(provinceInputs(a)) {
+			e.Hint = "enter one of the provinces that Shopify lists for this country in the system that the address comes from"
 			return result
-		}
-		if rejections[e.Field]++; remaining == 1 {
-			r.env.Log.Warn("Shopify does not know the state of an address, which is written without a province", "object", r.name, "key", w.Key, "field", e.Field)
 		}
 	}
 }

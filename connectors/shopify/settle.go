@@ -7,7 +7,6 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
-	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // Some writes to a product or a variant take several mutations. The first stores the whole write, so that the
@@ -26,7 +25,8 @@ func (c *connection) lockProduct(ctx context.Context, key string) (unlock func()
 
 // fetchProduct reads a product with all its variants before a write.
 func (o *object) fetchProduct(ctx context.Context, id any) (node, error) {
-	resp, err := o.call(ctx, request{"read product", `query Product($id: ID!) { product(id: $id) { id handle status ` + kindFields + ` ` + stateField + `
+	resp, err := o.call(ctx, request{"read product", `query Product($id: ID!) { product(id: $id) { id handle status publishedAt
+		` + kindFields + ` ` + correlationField + ` ` + stateField + `
 		options { id name values } ` + galleryFields + ` collections(first: 50) { nodes { ` + collectionFields + ` } }
 		variants(first: 100) { ` + offerFields + ` } } }`, node{"id": id}})
 	if err != nil {
@@ -115,37 +115,6 @@ func (o *object) updateParent(ctx context.Context, input node, s productState, m
 	_, err := o.execute(ctx, "update product", `mutation SettleProduct($product: ProductUpdateInput!, $media: [CreateMediaInput!]) {
 		productUpdate(product: $product, media: $media) { `+userErrors+` } }`, node{"product": input, "media": media})
 	return err
-}
-
-// publish adds a product or a collection to the online store. It does nothing if the app may not; see Warnings.
-func (o *object) publish(ctx context.Context, id any) error {
-	publication, err := o.onlineStore.Get(ctx, o.loadOnlineStore)
-	if err != nil || publication == "" {
-		return err
-	}
-	_, err = o.execute(ctx, "publish to the online store", `mutation Publish($id: ID!, $publication: ID!) {
-		publishablePublish(id: $id, input: [{publicationId: $publication}]) { `+userErrors+` } }`, node{"id": id, "publication": publication})
-	if httpx.IsDenied(err) {
-		o.env.Log.Warn("a copy is not in the online store; give the app the scope write_publications", "id", id)
-		return nil
-	}
-	return err
-}
-
-// loadOnlineStore returns the publication of the online store, which is the only channel that can schedule
-// publishing. It returns "" if the store has none, or the app may not list publications.
-// https://shopify.dev/docs/api/admin-graphql/2026-07/mutations/publishablePublish
-func (c *connection) loadOnlineStore(ctx context.Context) (string, error) {
-	resp, err := c.call(ctx, request{op: "list sales channels", query: `query Publications { publications(first: 100, catalogType: APP) { nodes { id supportsFuturePublishing } } }`})
-	if httpx.IsDenied(err) {
-		return "", nil
-	}
-	for _, p := range list(resp.data, "publications", "nodes") {
-		if at(p, "supportsFuturePublishing") == true {
-			return text(p, "id"), nil
-		}
-	}
-	return "", err
 }
 
 // gallery returns the media of a product. Only an image has a URL or a source.

@@ -241,6 +241,13 @@ func (s *Shop) Offers() (offers []Offer) {
 	return offers
 }
 
+// SetChannels chooses whether a product is in the online store, and whether it can be bought only as a subscription.
+func (s *Shop) SetChannels(key connectors.Key, published, subscriptionOnly bool) {
+	if p, _ := s.updateProduct(args{"id": globalID("Product", key)}); p != nil {
+		p.published, p.subscriptionOnly = published, subscriptionOnly
+	}
+}
+
 // ProductStatus returns the status of a product as the API has it, such as "UNLISTED", or "" if there is none.
 func (s *Shop) ProductStatus(key connectors.Key) string {
 	if p := lists.FindBy(s.products, (*product).key, key); p != nil {

@@ -26,11 +26,18 @@ type product struct {
 	collections []*collection
 	published   bool // in the online store
 	variants    []*variant
+
+	subscriptionOnly bool
 }
 
 func (p *product) render(s *Shop) object {
 	options := simkit.Map(p.options, func(o *option) any { return object{"id": o.id, "name": o.name, "values": o.values} })
+	var publishedAt any
+	if p.published {
+		publishedAt = "2020-01-01T00:00:00Z" // publishing cannot be scheduled here
+	}
 	return p.object(object{
+		"publishedAt": publishedAt, "requiresSellingPlan": p.subscriptionOnly,
 		"handle": p.handle, "title": p.title, "descriptionHtml": p.description, "status": p.status, "tags": p.tags,
 		"vendor": p.vendor, "productType": p.productType, "options": options,
 		"isGiftCard": false, "hasVariantsThatRequiresComponents": false, "media": imageList(p.images...),
