@@ -251,6 +251,7 @@ func (e *templateEditor) shareBusyTimes() {
 		e.RemoveRule(field)
 		e.RemoveRule("exceptions", "items", field) // a changed occurrence has texts of its own
 	}
+	e.SetInRule("exceptions", builtin.BusyOccurrence, "items", "other")
 	e.RemoveRule("organizer")
 	e.RemoveRule("attendees")
 	e.SetKey("share_restricted", true)

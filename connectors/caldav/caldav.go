@@ -160,9 +160,10 @@ func (c *connection) url(path string) string {
 // calendar is the object for the events of one calendar.
 type calendar struct {
 	*connection
-	name   string              // Scope.Calendar
-	path   cache.Value[string] // unescaped, with a final slash
-	id     string              // distinguishes its keys in Env.State
+	name   string                // Scope.Calendar
+	path   cache.Value[string]   // unescaped, with a final slash
+	owner  cache.Value[[]string] // see loadOwner
+	id     string                // distinguishes its keys in Env.State
 	recent recent
 	etags  etags
 	// lacksTokens is set once the server has refused a sync-collection report.

@@ -244,7 +244,7 @@ func (c *calendar) page(ctx context.Context, p position, r report, limit int, ev
 				item.Deleted = &connectors.Tombstone{}
 			}
 		case ok && res.err == nil:
-			result := c.record(key, res)
+			result := c.record(ctx, key, res)
 			if httpx.IsNotFound(result.Err) {
 				continue // not an event
 			}

@@ -45,6 +45,8 @@ type props struct {
 	Privileges []anyElement `xml:"current-user-privilege-set>privilege"`
 	CTag       string       `xml:"getctag"`
 	Reports    []anyElement `xml:"supported-report-set>supported-report>report"`
+	Owner      string       `xml:"owner>href"`
+	Addresses  []string     `xml:"calendar-user-address-set>href"`
 }
 
 // anyElement is an element whose content is the names of its children, such as a privilege or a failed
@@ -75,6 +77,7 @@ func (r *response) props() props {
 			all = props{
 				cmp.Or(all.ETag, p.ETag), cmp.Or(all.Modified, p.Modified), cmp.Or(all.Data, p.Data),
 				cmp.Or(all.Calendar, p.Calendar), append(all.Privileges, p.Privileges...), cmp.Or(all.CTag, p.CTag), append(all.Reports, p.Reports...),
+				cmp.Or(all.Owner, p.Owner), append(all.Addresses, p.Addresses...),
 			}
 		}
 	}

@@ -132,10 +132,15 @@ func (c *calendar) parse(key connectors.Key, res resource) (*event.Event, map[st
 	return e, fields, nil
 }
 
-func (c *calendar) record(key connectors.Key, res resource) connectors.ReadResult {
+func (c *calendar) record(ctx context.Context, key connectors.Key, res resource) connectors.ReadResult {
 	e, fields, err := c.parse(key, res)
 	if err != nil {
 		return connectors.ReadResult{Err: err}
+	}
+	if declined, err := c.isDeclined(ctx, e); err != nil {
+		return connectors.ReadResult{Err: err}
+	} else if declined {
+		fields[event.Free] = value.Bool(true)
 	}
 	rec := connectors.Record{Key: key, Revision: res.ETag, Fields: fields, Restricted: e.IsPrivate()}
 	// LAST-MODIFIED and DTSTAMP are not used: they come from the clocks of clients, which may not update
@@ -182,7 +187,7 @@ func (c *calendar) Read(ctx context.Context, keys []connectors.Key, _ connectors
 			found, err := c.fetch(ctx, keys...)
 			results := batch.Records{}
 			for key, res := range found {
-				results[key] = c.record(key, res)
+				results[key] = c.record(ctx, key, res)
 			}
 			return results, err
 		})

@@ -17,3 +17,7 @@ const (
 	BusyUIDRead  = `it.value.startsWith(` + busyPrefix + `) ? it.value.substring(size(` + busyPrefix + `)) : it.value`
 	BusyUIDWrite = busyPrefix + ` + it`
 )
+
+// BusyOccurrence is the local part that takes the place of a changed occurrence's part "other". It says only whether the occurrence is
+// canceled or free.
+const BusyOccurrence = "availability"

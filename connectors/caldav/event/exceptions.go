@@ -86,6 +86,9 @@ func (e *Event) exceptions() (map[string]parts, error) {
 	return items, nil
 }
 
+// partAvailability has the entries of an occurrence's part Other which say that it is canceled or free. It is never written.
+const partAvailability = "availability"
+
 func (e *Event) overrideItem(c *ical.Component) (parts, error) {
 	schedule, err := e.schedule(c)
 	item := parts{Schedule: schedule}
@@ -98,6 +101,15 @@ func (e *Event) overrideItem(c *ical.Component) (parts, error) {
 	}
 	if len(other) > 0 {
 		item[Other] = value.Map(other)
+	}
+	availability := parts{}
+	for name, content := range map[string]string{ical.PropStatus: statuses["canceled"], ical.PropTransparency: "TRANSPARENT"} {
+		if strings.EqualFold(rawValue(c, name), content) {
+			availability[name] = value.Text(line(ical.Prop{Name: name, Value: content}))
+		}
+	}
+	if len(availability) > 0 {
+		item[partAvailability] = value.Map(availability)
 	}
 	return item, err
 }

@@ -167,3 +167,21 @@ func (e *Event) suppressInvitations(before map[string]ical.Params) {
 		maps.Copy(p.Params, params)
 	})
 }
+
+// Decliners returns the e-mail addresses of the attendees who have declined every occurrence of the event.
+func (e *Event) Decliners() (emails []string) {
+	events := e.events()
+	hasDeclined := func(c *ical.Component, email string) bool {
+		attendees, _ := splitAttendees(c)
+		return strings.EqualFold(attendees[email].Params.Get(ical.ParamParticipationStatus), responses["declined"])
+	}
+	for _, first := range events[:min(1, len(events))] {
+		attendees, _ := splitAttendees(first)
+		for email := range attendees {
+			if !slices.ContainsFunc(events, func(c *ical.Component) bool { return !hasDeclined(c, email) }) {
+				emails = append(emails, email)
+			}
+		}
+	}
+	return emails
+}

@@ -42,13 +42,14 @@ func Schema() connectors.Schema {
 		}},
 		text(Description),
 		{Name: Exceptions, Kind: connectors.FieldItems, Items: fields{
+			{Name: partAvailability, Kind: connectors.FieldJSON},
 			{Name: "canceled", Kind: connectors.FieldBool},
 			text(Description), text(Location), text("occurrence"),
 			{Name: Other, Kind: connectors.FieldJSON},
 			{Name: Schedule, Kind: connectors.FieldJSON},
 			text(Title),
 		}},
-		{Name: Free, Kind: connectors.FieldBool, ReadOnly: true}, // the event blocks no time; Other has the property
+		{Name: Free, Kind: connectors.FieldBool, ReadOnly: true}, // the event blocks no time: it is marked so in Other, or the calendar's owner has declined it
 		text(Location),
 		text(Organizer),
 		{Name: Other, Kind: connectors.FieldItems, Items: fields{text("lines"), text("name")}},
