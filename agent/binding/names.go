@@ -141,6 +141,9 @@ func (c *schemaCheck) checkNames() {
 			continue
 		}
 		for _, name := range t.unknown {
+			if _, isFollowed := c.b.renames[t.field.Name][name]; isFollowed {
+				continue
+			}
 			message, suggestion := t.explain(name)
 			c.fail("binding.local_field", "/match", suggestion, "match: %s", message)
 			// In two cases the finding is only a warning. An enum lists only the values for new records, so old records may have
@@ -150,6 +153,14 @@ func (c *schemaCheck) checkNames() {
 			c.findings[len(c.findings)-1].Warning = t.field.Lookup == nil || !t.negated && elsewhere
 		}
 	}
+}
+
+// MissingNames returns the findings for the groups and the like that the match names, and that the system does not have.
+func (b Checks) MissingNames(schema connectors.Schema) []Finding {
+	b.Binding, schema = withPaths(withRenames(b.Binding, schema), schema)
+	c := newSchemaCheck(b.Binding, schema.Fields)
+	c.checkNames()
+	return yamlfile.Errors(c.findings)
 }
 
 // sets reports whether a create sets a field, perhaps through a path or an alias.

@@ -96,3 +96,23 @@ func TestARenameDoesNotShareAnExcludedGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestConditionFollowsARenamedStatus(t *testing.T) {
+	const rules = "fields: {title: summary, status: {field: state, ids: {New: 1, Ready: 2}, unmapped: hold, map: {new: New, in_progress: Ready, closed: Done}}}\nmatch: "
+	schema := connectors.Schema{Fields: []connectors.FieldSchema{{Name: "summary", Kind: connectors.FieldText}, {
+		Name: "state", Kind: connectors.FieldEnum, Values: []string{"New", "Escalated", "Done"}, ValueIDs: map[string]string{"New": "1", "Escalated": "2", "Done": "3"},
+	}}}
+	for match, want := range map[string]bool{`it.state == "Ready"`: true, `it.state != "Ready"`: false, `it.state == "Escalated"`: true, `it.state == "New"`: false} {
+		b := load(t, rules+match).ForSystem(schema, connectors.Capabilities{})
+		if got, p := b.InScope(locals{"state": value.Text("Escalated")}); got != want || p != nil {
+			t.Errorf("%s: got %t, %v", match, got, p)
+		}
+	}
+}
+
+func TestRenamedGroupOfAConditionIsReported(t *testing.T) {
+	checks := load(t, "fields: {title: summary}\nmatch: it.group == 'Database'").Checks()
+	if before, after := checks.MissingNames(groupSchema("Database")), checks.MissingNames(groupSchema("DB")); len(before) != 0 || len(after) != 1 {
+		t.Errorf("got %v before the rename, and %v after it", before, after)
+	}
+}

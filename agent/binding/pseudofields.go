@@ -81,6 +81,7 @@ func (b *Binding) IsRestricted(rec *connectors.Record) bool {
 // matchInput returns the fields that match sees. A record without $restricted, as in a test case,
 // is not restricted.
 func matchInput(b *Binding, local map[string]value.Value) map[string]value.Value {
+	local = withNamesOfMatch(b, local)
 	if _, given := local[localRestricted]; given || !b.matchesRestricted {
 		return local
 	}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
@@ -85,6 +86,22 @@ func withRenames(b *Binding, schema connectors.Schema) *Binding {
 		return r
 	}, func(r mapping.CollectionRule) mapping.CollectionRule { return r })
 	out.renames, out.onCreate, out.onDelete.Set = all, rename(b.onCreate), rename(b.onDelete.Set)
+	return out
+}
+
+// withNamesOfMatch returns local with the former name of each renamed value that the match still calls by that name.
+func withNamesOfMatch(b *Binding, local map[string]value.Value) map[string]value.Value {
+	if len(b.renames) == 0 || b.match == nil {
+		return local
+	}
+	out := maps.Clone(local)
+	for _, t := range b.match.Tests() {
+		for _, name := range t.Literals {
+			if current, renamed := b.renames[t.Field][name]; renamed && t.Comparison == expr.Equals && local[t.Field].AsText() == current {
+				out[t.Field] = value.Text(name)
+			}
+		}
+	}
 	return out
 }
 

@@ -71,10 +71,10 @@ func (set *Systems) loadSchema(ctx context.Context, s *System) error {
 	return nil
 }
 
-// schemaWarnings lists what setup could not show: that the project has become public, or which fields the project of a
-// route does not take.
+// schemaWarnings lists what setup could not show: that the project has become public, that a group in the condition has been
+// renamed, or which fields the project of a route does not take.
 func schemaWarnings(b *binding.Binding, schema connectors.Schema) (warnings []string) {
-	for _, f := range b.Checks().CheckAudience(schema) {
+	for _, f := range append(b.Checks().CheckAudience(schema), b.Checks().MissingNames(schema)...) {
 		warnings = append(warnings, f.Code+": "+f.Message+"; "+f.Suggestion+" in "+b.File())
 	}
 	if !strings.Contains(b.System(), model.RouteSeparator) {
