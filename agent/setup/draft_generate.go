@@ -130,6 +130,7 @@ func (d *Source) applyOptions(ctx context.Context, out *Draft, schema connectors
 	}
 	addLinkRule(d, out, p)
 	addPriceInForce(d, out, p)
+	noteUnknownZone(out, schema, p)
 	readTaxation(ctx, d, out, p)
 	if err := d.applyTemplate(out, p); err != nil {
 		return err
@@ -140,6 +141,16 @@ func (d *Source) applyOptions(ctx context.Context, out *Draft, schema connectors
 	}
 	applyAllFiles(d, out, p)
 	return d.addChoices(out.rules, p)
+}
+
+// noteUnknownZone asks for the time zone of each date that a system without a known zone stores as a time.
+func noteUnknownZone(out *Draft, schema connectors.Schema, p *pact.Pact) {
+	for _, f := range p.Fields {
+		local, _ := schema.Field(out.rules[0].Local(string(f.Name)))
+		if f.Type == pact.TypeDate && local.Kind == connectors.FieldTime && schema.Zone == "" && p.Table == nil {
+			out.Notes = append(out.Notes, "this system reports no time zone, so "+string(f.Name)+" can arrive a day off; enter your users' zone as time_zone in its rule")
+		}
+	}
 }
 
 // bindingPath returns the listed binding with the given file name, or else a path in the first

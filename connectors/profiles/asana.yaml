@@ -12,6 +12,7 @@ preparation:
   - As that member, open the developer console, and create a personal access token.
 notes:
   - A task is complete or incomplete. Sections and custom fields, such as a priority, are not synced.
+  - Approvals are not synced, because completing a copy would approve them.
   - Descriptions and comments are synced as plain text, so a received description replaces the formatting.
   - Only files that Asana itself stores are synced. Missing tags are created in the workspace.
   - A file's author is taken from the task's activity. A file that is not listed there, such as a pasted image, counts as a user's.
@@ -33,13 +34,13 @@ options:
       project: {path: "projects/${scope.project}", query: {opt_fields: workspace}, record: data}
       list:
         path: tasks
-        query: {project: "${scope.project}", opt_fields: "modified_at,projects"}
+        query: {project: "${scope.project}", opt_fields: "modified_at,projects,resource_subtype"}
         records: data
         paging: {by: cursor, param: offset, size_param: limit, size: 100, next: next_page.offset}
       changes: {query: {modified_since: "${since}"}, overlap: 15s}
       read:
         path: tasks/${key}
-        query: {opt_fields: "name,notes,completed,assignee,due_on,tags.name,projects,permalink_url,created_at,created_by,modified_at"}
+        query: {opt_fields: "name,notes,completed,assignee,due_on,tags.name,projects,permalink_url,created_at,created_by,modified_at,resource_subtype"}
         record: data
       include:
         stories:
@@ -51,7 +52,7 @@ options:
       update:
         method: PUT
         path: tasks/${key}
-        query: {opt_fields: "name,notes,completed,assignee,due_on,tags.name,projects,permalink_url,created_at,created_by,modified_at"}
+        query: {opt_fields: "name,notes,completed,assignee,due_on,tags.name,projects,permalink_url,created_at,created_by,modified_at,resource_subtype"}
         body: {data: "${fields}"}
         record: data
       delete: {path: "tasks/${key}"}
@@ -60,7 +61,7 @@ options:
       created: created_at
       updated: modified_at
       author: created_by.gid
-      filter: ${it.projects.exists(p, p.gid == scope.project)}
+      filter: ${it.projects.exists(p, p.gid == scope.project) && it[?"resource_subtype"].orValue("") != "approval"}
       permanent_keys: true
       people:
         path: users

@@ -52,7 +52,7 @@ func linkFields() []string { return slices.Sorted(maps.Values(linkFieldByRef)) }
 type metadata struct {
 	queueID       string
 	lifecycle     string
-	login         string            // of the connection's account
+	login, zone   string            // of the connection's account
 	correlationID string            // of the custom field, or ""
 	custom        map[string]string // names by id
 	table         schema.Table
@@ -81,7 +81,7 @@ func (c customField) texts() (texts []any, ok bool) {
 
 func (q *queue) loadMetadata(ctx context.Context) (*metadata, error) {
 	const op = "read queue metadata"
-	login, err := q.accountLogin(ctx)
+	account, err := q.account(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -96,8 +96,8 @@ func (q *queue) loadMetadata(ctx context.Context) (*metadata, error) {
 	if !schema.IsID(out.ID) {
 		return nil, q.Missing(op, "id")
 	}
-	m := newMetadata(q.options, out.ID.String(), login, out.Custom)
-	m.lifecycle = out.Lifecycle
+	m := newMetadata(q.options, out.ID.String(), account.Login, out.Custom)
+	m.lifecycle, m.zone = out.Lifecycle, account.Timezone
 	return m, nil
 }
 
@@ -210,6 +210,7 @@ func (q *queue) Discover(ctx context.Context) (connectors.Schema, error) {
 		return connectors.Schema{}, err
 	}
 	s := m.table.Schema()
+	s.Zone = m.zone
 	for i := range s.Fields {
 		switch f := &s.Fields[i]; f.Name {
 		case fieldPriority:

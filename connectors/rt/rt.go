@@ -179,6 +179,6 @@ func (q *queue) CheckWrites(ctx context.Context, needs connectors.Needs) (string
 
 // Check verifies the address and the credentials.
 func (c *connection) Check(ctx context.Context) error {
-	_, err := c.accountLogin(ctx)
+	_, err := c.account(ctx)
 	return err
 }

@@ -31,6 +31,8 @@ type user struct {
 	// Organization and Privileged are known only from connection.user. Privileged is 1 for staff, and 0 for others.
 	Organization string
 	Privileged   json.Number
+	// Timezone is known only from connection.account, and is empty if the user has RT's default.
+	Timezone string
 }
 
 // person uses the login name as Person.ID.
@@ -50,26 +52,26 @@ func (u user) asOwner() value.Value {
 	return schema.Text(u.person().Ref())
 }
 
-// accountLogin returns the login name of the connection's account. REST 2 has no
+// account returns the connection's user. REST 2 has no
 // call for the current user.
-func (c *connection) accountLogin(ctx context.Context) (string, error) {
+func (c *connection) account(ctx context.Context) (user, error) {
 	const op = "read account"
 	id := c.env.Auth.Username
 	if c.env.Auth.Method != connectors.AuthBasic {
 		match := tokenPattern.FindStringSubmatch(c.env.Auth.Secret.Reveal())
 		if match == nil {
-			return "", c.Failure(op, connectors.ClassUnauthenticated, "auth", "the secret is not an RT 5 auth token, which looks like 1-27-0123abcd")
+			return user{}, c.Failure(op, connectors.ClassUnauthenticated, "auth", "the secret is not an RT 5 auth token, which looks like 1-27-0123abcd")
 		}
 		id = match[1]
 	}
 	var account user
 	if err := c.Get(ctx, op, apiPath("user", id), nil, &account); err != nil {
-		return "", err
+		return user{}, err
 	}
 	if account.Login == "" {
-		return "", c.Missing(op, "Name")
+		return user{}, c.Missing(op, "Name")
 	}
-	return account.Login, nil
+	return account, nil
 }
 
 // user returns the user with the given number, or the zero user if it is hidden.

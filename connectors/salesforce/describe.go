@@ -197,7 +197,11 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	if err != nil {
 		return connectors.Schema{}, err
 	}
-	var schema connectors.Schema
+	self, err := o.identity(ctx)
+	if err != nil {
+		return connectors.Schema{}, err
+	}
+	schema := connectors.Schema{Zone: self.Zone}
 	for _, name := range lists.SortedKeys(m.fields) {
 		f := m.fields[name].FieldSchema
 		f.Values = slices.Clone(f.Values)

@@ -118,12 +118,13 @@ func (o *people) Capabilities() connectors.Capabilities {
 
 // Discover implements connectors.Discoverer. A field of both objects is described as in the one that gets new people.
 func (o *people) Discover(ctx context.Context) (connectors.Schema, error) {
-	fields := map[string]connectors.FieldSchema{}
+	fields, zone := map[string]connectors.FieldSchema{}, ""
 	for _, part := range o.parts() {
 		described, err := part.Discover(ctx)
 		if err != nil {
 			return connectors.Schema{}, err
 		}
+		zone = described.Zone
 		for _, f := range described.Fields {
 			f.Name, f.Required = o.nameFrom(part, f.Name), f.Required && part == o.creates
 			if _, known := fields[f.Name]; !known || part == o.creates {
@@ -134,7 +135,7 @@ func (o *people) Discover(ctx context.Context) (connectors.Schema, error) {
 	all := slices.Collect(maps.Values(fields))
 	schema.Sort(all)
 	_, _, err := o.metadata(ctx)
-	return connectors.Schema{Fields: all}, err
+	return connectors.Schema{Fields: all, Zone: zone}, err
 }
 
 // Check implements connectors.Checker.

@@ -18,6 +18,7 @@ const userInfoPath = "services/oauth2/userinfo"
 type identity struct {
 	UserID string `json:"user_id"`
 	OrgID  string `json:"organization_id"`
+	Zone   string `json:"zoneinfo"`
 }
 
 func (c *connection) identity(ctx context.Context) (identity, error) {

@@ -57,7 +57,8 @@ var (
 	waitingWords = parse(`wait*, await*, pending, hold, onhold, blocked, stalled, paused, suspended, deferred, postponed, parked, feedback,
 		need*, impeded, wart*, blockiert, zurückgestellt, pausiert, rückfrage, attente, bloqué*, commentaire, espera*, pendiente, bloquead*,
 		comentarios, aguardando, pendente, attesa, sospeso, wacht*, 保留, フィードバック, 反馈, ожидан*`)
-	closedWords = parse(`closed, archived, geschlossen, abgeschlossen, archiviert, fermé*, clos, clôturé*, cerrad*, fechad*, encerrad*, chius*,
+	handoverWords = parse(`escalat*, escalad*, eskaliert, ai agent`)
+	closedWords   = parse(`closed, archived, geschlossen, abgeschlossen, archiviert, fermé*, clos, clôturé*, cerrad*, fechad*, encerrad*, chius*,
 		gesloten, 終了, 已关闭, закрыт*`)
 	canceledWords = parse(`cancel*, reject*, declin*, wont, wontfix, not, no, cannot, cant, duplicate*, invalid, obsolete, abandon*, abort*,
 		withdrawn, removed, discarded, dropped, skipped, incomplete, unsuccessful, failed, spam, merged into, denied, void,
@@ -133,7 +134,7 @@ func (s Status) rank() int {
 		rank = -1
 	case i >= 0:
 		rank = i
-	case waitingWords.occurIn(name):
+	case waitingWords.occurIn(name), handoverWords.occurIn(name):
 		rank = waiting
 	}
 	if s.Avoid {
@@ -161,7 +162,20 @@ func Statuses(all []Status) map[connectors.Category][]string {
 		out[c] = append(out[c], s.Value)
 	}
 	preferFinished(out, unique)
+	avoidHandovers(out, unique)
 	return out
+}
+
+// avoidHandovers counts the statuses in progress as open if each of them hands the ticket to somebody else. Starting work in
+// another system would otherwise escalate the ticket.
+func avoidHandovers(groups map[connectors.Category][]string, all []Status) {
+	isOrdinary := func(s Status) bool {
+		return s.category() == connectors.CategoryInProgress && !handoverWords.occurIn(s.name())
+	}
+	if working := groups[connectors.CategoryInProgress]; len(working) > 0 && len(groups[connectors.CategoryOpen]) > 0 && !slices.ContainsFunc(all, isOrdinary) {
+		groups[connectors.CategoryOpen] = append(groups[connectors.CategoryOpen], working...)
+		delete(groups, connectors.CategoryInProgress)
+	}
 }
 
 // preferFinished moves the statuses that the system counts as finished to the front of those that are done. If there is

@@ -79,7 +79,7 @@ func (o *Org) userInfo(w http.ResponseWriter, r *http.Request) {
 	}
 	simkit.WriteJSON(w, http.StatusOK, object{
 		"user_id": user.id(), "organization_id": o.id(), "name": user.text("Name"),
-		"email": user.text("Email"), "preferred_username": user.text("Email"),
+		"email": user.text("Email"), "preferred_username": user.text("Email"), "zoneinfo": "GMT",
 	})
 }
 
