@@ -2,6 +2,7 @@ package partners
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -37,6 +38,11 @@ func (p *pages) showVersion(r *web.Request, c current) (web.Response, error) {
 func (p *pages) reviewProposal(r *web.Request, c current) (web.Response, error) {
 	form := r.Submitted()
 	v := lists.FindBy(c.Proposals, (*adminv1.PactVersion).GetHash, r.PathValue("hash"))
+	// The inbox and the start page have only the beginning of a hash.
+	begun := lists.Filter(c.Proposals, func(v *adminv1.PactVersion) bool { return strings.HasPrefix(v.Hash, r.PathValue("hash")) })
+	if v == nil && len(begun) == 1 && !r.Posted {
+		return web.Redirect("/partners/"+url.PathEscape(c.Name)+"/proposals/"+begun[0].Hash, ""), nil
+	}
 	if v == nil || r.Posted && v.Rejection != nil {
 		return web.RedirectWith(c.SyncPath(), web.ToneWarn,
 			"That proposal is no longer open: it was withdrawn, rejected or replaced, or has taken effect. Nothing was changed."), nil

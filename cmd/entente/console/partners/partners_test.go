@@ -236,6 +236,13 @@ func TestViewerSeesNoActions(t *testing.T) {
 	}
 }
 
+func TestShortHashOpensAProposalButSignsNothing(t *testing.T) {
+	a, c := setUp(t)
+	a.propose()
+	c.Get("/partners/ops/proposals/hash").Follow().Want("Removes the field labels")
+	c.Post("/partners/ops/proposals/hash", "answer", "accept").Follow().Want("no longer open")
+}
+
 func TestAnswerProposal(t *testing.T) {
 	a, c := setUp(t)
 	a.propose()
