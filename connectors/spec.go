@@ -66,6 +66,13 @@ type Spec struct {
 	// Otherwise it returns "". The agent does not let two partners have the same records under different keys.
 	KeySpace func(scope map[string]string) string
 
+	// TaxField names the boolean field that says whether a price includes the tax, if the system stores that with each price. The
+	// setup sets the field for new records, from the other system's [Taxation].
+	TaxField string
+	// DailyQuota means that all integrations of an account share a daily limit of calls. The setup then estimates the calls of a
+	// first load.
+	DailyQuota bool
+
 	// WriteOnly means that no object is a Source. Such a system has no fields of its own, and takes any kind of record.
 	WriteOnly bool
 

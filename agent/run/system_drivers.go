@@ -86,6 +86,7 @@ func (set *Systems) buildDrivers(s *System) {
 		System: s.Name, Pact: s.Pact, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: set.drivers.Engine, Spool: set.drivers.Spool,
 		Streak: s.Streak, Failures: s.Failures, Gate: s.Gate, Reach: writeReach, Listed: listed, Slots: slots,
 		Large:         hub.Transfers,
+		DailyQuota:    s.config.Connector.DailyQuota,
 		CreateMissing: func() []string { return binding.CreateMissing(s.Binding) },
 		Inspect:       func(ctx context.Context, rec *connectors.Record) { set.learnValues(ctx, s, rec) },
 		Rejected:      func(ctx context.Context, w *connectors.Write) { set.learnFromRejection(ctx, s, w) },

@@ -4,9 +4,11 @@ import (
 	"context"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // This file makes sure that a price means the same in both systems of a new sync.
@@ -36,6 +38,16 @@ func readTaxation(ctx context.Context, d *Source, out *Draft, p *pact.Pact) {
 		out.Notes = append(out.Notes, "check that prices include the tax in both systems or in neither, because the setting could not be read: "+detailOf(err))
 	} else {
 		out.taxation = taxation
+	}
+}
+
+// passTaxation has a payment system mark its new prices as net or gross, like those of the store.
+func passTaxation(c *proposal) {
+	for i, one := range c.sides {
+		taxation := c.sides[1-i].file.taxation
+		if one.spec.TaxField != "" && taxation != connectors.Untaxed && one.file.headers[0].Direction() != mapping.Send {
+			one.file.rules.SetKey("on_create", yamlfile.Line{{Key: one.spec.TaxField, Value: taxation == connectors.GrossPrices}})
+		}
 	}
 }
 

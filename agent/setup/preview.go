@@ -66,6 +66,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 	withinCompany := files.Owners.WithinCompany(files.Bindings, knownPacts(c))
 	ctx = sqlkit.WithMemo(ctx)
 	defer s.close()
+	var starting []*binding.Binding
 	for i, h := range headers {
 		reportStep(ctx, "reading sample %d of %d", i+1, len(headers))
 		spec := s.specs[h.Connector()]
@@ -96,6 +97,8 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		}
 		if err != nil {
 			out.ReadError, out.Count = describeFailure(spec, err)+" ("+detailOf(err)+")", nil
+		} else if files.AwaitStart[h.System()] {
+			starting = append(starting, b)
 		}
 		if !c.drafts[h.System()].isEdited() { // also for a read-only caller, who cannot edit
 			out.Samples = nil
@@ -107,6 +110,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 			c.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "setup preview", h.System(), sample.Record)
 		}
 	}
+	s.noteCalls(ctx, starting)
 	resp.Warnings, resp.Notes = lists.SortedSet(resp.Warnings), append(resp.Notes, pairs.notes(len(p.Members) > 1)...)
 	if p.Table != nil && slices.ContainsFunc(headers, func(h *binding.Header) bool { return files.AwaitStart[h.System()] }) {
 		resp.Notes = append(resp.Notes, "Rows sync one by one, so a reader of the other database can briefly see part of a transaction.")

@@ -295,6 +295,7 @@ func (c *proposal) generateFiles(ctx context.Context) error {
 	}
 	dropUnusedTypes(c)
 	checkTaxation(c)
+	passTaxation(c)
 	checkOwners(c, others)
 	checkPassing(c, others)
 	return nil

@@ -70,6 +70,23 @@ func TestCallsForABatchOfPeopleAndCampaignMembers(t *testing.T) {
 	})
 }
 
+func TestCompaniesOfNewLeadsTakeOneCall(t *testing.T) {
+	o := newPeopleOrg(t, "")
+	o.put(creating(values{fieldEmail: value.Text(ann)}))
+	var leads []connectors.Write
+	for i := range 20 {
+		account := o.insert("Account", fields{"Name": fmt.Sprint("Company ", i)})
+		leads = append(leads, creating(values{fieldEmail: value.Text(fmt.Sprintf("reader%d@example.org", i)), fieldAccount: value.Text(string(account))}))
+	}
+	o.wantCalls("creating leads", 3, func() { check(t, o.people.Write(t.Context(), leads)[0].Err) })
+}
+
+func TestDiscoverReportsTheZoneOfTheUser(t *testing.T) {
+	if got, err := newPeopleOrg(t, "").people.Discover(t.Context()); err != nil || got.Zone != "GMT" {
+		t.Errorf("got the zone %q and the error %v", got.Zone, err)
+	}
+}
+
 func TestRememberedAddressMayBeOutdated(t *testing.T) {
 	o := newPeopleOrg(t, "")
 	lead := o.put(creating(values{fieldEmail: value.Text(ann)}))

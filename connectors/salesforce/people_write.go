@@ -56,6 +56,9 @@ func (o *people) writeChunk(ctx context.Context, ws []connectors.Write, results 
 	if err != nil {
 		return err
 	}
+	if err := o.loadCompanyNames(ctx, ws); err != nil {
+		return err
+	}
 	for _, part := range o.parts() {
 		part.pace.wake(o.env.Now())
 	}
@@ -92,6 +95,21 @@ func (o *people) writeChunk(ctx context.Context, ws []connectors.Write, results 
 	}
 	o.verifyOptOuts(ctx, spread, results)
 	return nil
+}
+
+// loadCompanyNames reads the names of the accounts of all new leads at once, so that adapt needs no call for each.
+func (o *people) loadCompanyNames(ctx context.Context, ws []connectors.Write) error {
+	var accounts []string
+	for _, w := range ws {
+		if account := w.Fields[fieldAccount].AsText(); w.Kind == connectors.WriteCreate && w.Fields[fieldCompany].IsNull() && idSyntax.MatchString(account) {
+			accounts = append(accounts, account)
+		}
+	}
+	if len(accounts) < 2 || o.creates != o.leads {
+		return nil
+	}
+	_, err := o.leads.directoryOf("Account").Names(ctx, accounts)
+	return err
 }
 
 func addressOf(w connectors.Write) string {

@@ -14,13 +14,15 @@ import (
 )
 
 const (
-	fieldPrice = "price"
+	fieldPrice       = "price"
+	fieldIncludesTax = "includes_tax"
 	// untitledKey is the metadata key of the name that the agent gave to a product without one.
 	untitledKey = ownMetadata + "untitled"
 	// defaultNameKey is the metadata key of the field default_name.
 	defaultNameKey = ownMetadata + "default_name"
 	// newPriceParam holds the price of a new product.
 	newPriceParam = "default_price_data"
+	taxParam      = newPriceParam + "[tax_behavior]"
 )
 
 // products is the object type product. https://docs.stripe.com/api/products
@@ -56,10 +58,21 @@ func newProducts(c *connection, o Options) *products {
 	interval := readOnlyField("interval", connectors.FieldText, func(n node) value.Value {
 		return schema.Text(n.child("default_price").child("recurring").text("interval"))
 	})
+	includesTax := boolField(fieldIncludesTax)
+	includesTax.param, includesTax.NoUpdate = taxParam, true
+	includesTax.read = func(n node) value.Value {
+		return map[string]value.Value{"inclusive": value.Bool(true), "exclusive": value.Bool(false)}[n.child("default_price").text("tax_behavior")]
+	}
+	includesTax.write = func(form url.Values, v value.Value) error {
+		if !v.IsNull() {
+			form.Set(taxParam, map[bool]string{true: "inclusive", false: "exclusive"}[v.AsBool()])
+		}
+		return nil
+	}
 	return &products{skuKey: o.SKUKey, writable: newWritable(resource{
 		connection: c, name: typeProduct, kind: "product", collection: "products", expand: "default_price",
 		events: []string{"product.created", "product.updated", "product.deleted", "price.created", "price.updated"},
-		fields: allFields(o, name, defaultName, sku, price, interval, textField("description", 0), textField("url", 0), boolField("active")),
+		fields: allFields(o, name, defaultName, sku, price, interval, includesTax, textField("description", 0), textField("url", 0), boolField("active")),
 	})}
 }
 
@@ -89,6 +102,9 @@ func (p *products) save(ctx context.Context, w connectors.Write) (node, error) {
 		return nil, err
 	}
 	price, setsPrice := w.Fields[fieldPrice]
+	if w.Kind != connectors.WriteCreate || price.IsNull() {
+		form.Del(taxParam) // a later price keeps the behavior of the price that it replaces
+	}
 	switch {
 	case w.Kind == connectors.WriteCreate:
 		if !price.IsNull() {

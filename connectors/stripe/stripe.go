@@ -88,6 +88,7 @@ func Spec() connectors.Spec {
 		Objects:  []string{typeCustomer, typeProduct, typePayment, typeRefund},
 		Auth:     []connectors.AuthMethod{connectors.AuthToken},
 		Bindings: bindings,
+		TaxField: fieldIncludesTax,
 		Open:     open,
 	}
 }

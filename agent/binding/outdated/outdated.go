@@ -51,7 +51,9 @@ func Find(p *pact.Pact, systems []System) (all []Correction) {
 			continue
 		}
 		s := &subject{System: system, terms: p, root: binding.RootOf(system.Header), all: systems}
-		for _, check := range []func() (fault string, edit func(*yamlfile.Editor)){s.price, s.offer, s.address, s.busySource, s.busyCopy, s.chat} {
+		for _, check := range []func() (fault string, edit func(*yamlfile.Editor)){
+			s.price, s.offer, s.channel, s.address, s.street, s.busySource, s.busyOccurrence, s.busyCopy, s.chat,
+		} {
 			if fault, edit := check(); edit != nil {
 				all = append(all, Correction{System: system.System(), Fault: fault, edit: edit})
 			}
@@ -145,6 +147,34 @@ func (s *subject) address() (string, func(*yamlfile.Editor)) {
 	}
 }
 
+// street gives both lines of an address to a system that has one field for the street.
+func (s *subject) street() (string, func(*yamlfile.Editor)) {
+	local := s.root.Child("fields", "address", "parts", "line1").AsText()
+	if local == "" || s.has("fields", "address", "parts", "line2") || bindingfile.Node(s.readyBody(), "fields", "address", "parts", "line2").AsText() != local {
+		return "", nil
+	}
+	return "the second line of an address is left out", func(e *yamlfile.Editor) {
+		e.Set(local, "fields", "address", "parts", "line2")
+	}
+}
+
+// channel gives the ready rule to a store whose products can be on sale without being in its online store.
+func (s *subject) channel() (string, func(*yamlfile.Editor)) {
+	local := s.root.Child("fields", "status", "field").AsText()
+	isDecided := s.has("fields", "status", "direction") || s.has("fields", "status", "unmapped")
+	if local == "" || s.RecordIn(s.terms) != "product" || s.Direction() == mapping.Receive || isDecided {
+		return "", nil
+	}
+	ready := s.readyBody()
+	if locals := bindingfile.Node(ready, "fields", "status", "fields").Items(); len(locals) < 2 || locals[0].AsText() != local {
+		return "", nil
+	}
+	return "a product that is not in the online store goes on sale elsewhere", func(e *yamlfile.Editor) {
+		e.Set(bindingfile.Value(ready, "fields", "status"), "fields", "status")
+		e.Set("", "tests") // they expect the former rules
+	}
+}
+
 func sendsBusyTimes(s System) bool {
 	return binding.RootOf(s.Header).Child("fields", "title", "read").AsText() == builtin.BusyTitle
 }
@@ -160,6 +190,16 @@ func (s *subject) busySource() (string, func(*yamlfile.Editor)) {
 			e.Update(yamlfile.SetAfter(e.Text, "system", yamlfile.FormatText(builtin.BusyMatch), "match"))
 			e.Update(yamlfile.SetAfter(e.Text, "match", "keep", "on_out_of_scope"))
 		}
+	}
+}
+
+// busyOccurrence keeps a canceled or free occurrence of a series from blocking its time.
+func (s *subject) busyOccurrence() (string, func(*yamlfile.Editor)) {
+	if !sendsBusyTimes(s.System) || !s.has("fields", "exceptions", "items") || s.has("fields", "exceptions", "items", "other") {
+		return "", nil
+	}
+	return "a canceled occurrence of a series can block its time", func(e *yamlfile.Editor) {
+		e.Set(builtin.BusyOccurrence, "fields", "exceptions", "items", "other")
 	}
 }
 

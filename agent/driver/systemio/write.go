@@ -31,6 +31,8 @@ type WriterConfig struct {
 	Connector connectors.Source
 	// WriteBatch is Capabilities.WriteBatch.
 	WriteBatch int
+	// DailyQuota is as in connectors.Spec.
+	DailyQuota bool
 	Engine     Engine
 	// Spool holds the content of attachments.
 	Spool *transfer.Spool
@@ -65,6 +67,9 @@ type Writer struct {
 	config WriterConfig
 	writes [connectors.PrioritySweep + 1]Batcher[*effect.Write] // by priority
 	single Batcher[*effect.Write]                               // for suspects and large values
+	// gathered has, by priority, the creates of a steady flow into a system with a daily quota.
+	gathered [connectors.PrioritySweep + 1]Batcher[*effect.Write]
+	creates  flow
 	// suspects were in a batch that caused an internal server error. One of them may be the cause.
 	suspects suspects
 	// blocked need a unique value that another record has. A database can apply a swap only as one batch, so
@@ -96,6 +101,8 @@ func NewWriter(c WriterConfig) *Writer {
 		case c.WriteBatch >= minAPIBatch:
 			b.BulkSize, b.BulkWait = apiBulkSize, apiBulkWait
 		}
+		g := &l.gathered[priority]
+		g.Size, g.Slots, g.Limit, g.BulkSize, g.BulkWait = c.WriteBatch, c.Slots, &l.limit, 1, flowGap
 	}
 	return l
 }
@@ -107,10 +114,13 @@ func NewWriter(c WriterConfig) *Writer {
 func (l *Writer) Write(ctx context.Context, w effect.Write) (run func() error) {
 	l.pacer.add()
 	writes := &l.writes[w.Priority]
-	if l.suspects.has(w.Intent.Record) || len(w.Large)+len(w.Replaced) > 0 {
+	switch {
+	case l.suspects.has(w.Intent.Record) || len(w.Large)+len(w.Replaced) > 0:
 		writes = &l.single
-	} else if w.Write.Kind == connectors.WriteUpdate && l.blocked.has(w.Intent.Record) {
+	case w.Write.Kind == connectors.WriteUpdate && l.blocked.has(w.Intent.Record):
 		writes = &l.swaps
+	case w.Write.Kind == connectors.WriteCreate && l.config.DailyQuota && l.creates.add(time.Now()):
+		writes = &l.gathered[w.Priority]
 	}
 	batch := writes.Add(&w)
 	for i := 0; w.EndsBatch && i < len(l.writes); i++ {
@@ -118,6 +128,7 @@ func (l *Writer) Write(ctx context.Context, w effect.Write) (run func() error) {
 	}
 	if batch != nil {
 		return func() error {
+			defer context.AfterFunc(ctx, writes.EndBatch)()
 			return writes.Run(batch, func(all []*effect.Write) error { return l.writeBatch(ctx, all) })
 		}
 	}

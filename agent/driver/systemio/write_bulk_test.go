@@ -51,3 +51,29 @@ func TestBulkChangeFillsTheBatchesOfAnAPI(t *testing.T) {
 		})
 	}
 }
+
+func TestSteadyFlowOfCreatesSparesADailyQuota(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		system := &sizeRecorder{fakeTarget: &fakeTarget{}}
+		l := systemio.NewWriter(systemio.WriterConfig{Connector: system, Engine: system, WriteBatch: 200, DailyQuota: true, Slots: make(chan struct{}, 1)})
+		var running sync.WaitGroup
+		send := func(writes int) (batches int) {
+			system.sizes = nil
+			for range writes {
+				if run := l.Write(t.Context(), effect.Write{Write: create}); run != nil {
+					running.Go(func() { _ = run() }) // the engine does not fail
+				}
+				time.Sleep(210 * time.Millisecond)
+			}
+			running.Wait()
+			return len(system.sizes)
+		}
+		if batches := send(1000); batches > 40 {
+			t.Errorf("1,000 creates took %d batches", batches)
+		}
+		time.Sleep(time.Minute)
+		if batches := send(3); batches != 3 {
+			t.Errorf("after a pause, 3 creates took %d batches", batches)
+		}
+	})
+}

@@ -21,10 +21,33 @@ const (
 	minAPIBatch = 100
 	apiBulkSize = 16
 	apiBulkWait = 500 * time.Millisecond
+	// A slow source, such as an API with a rate limit, delivers a load as a steady flow of single records. After steadyAfter creates
+	// without a pause of flowGap, a system with a daily quota gathers the next creates. An update never waits like that, because
+	// its read would become old.
+	steadyAfter = 10
+	flowGap     = 8 * time.Second
 	// swapWait is how long a blocked update waits for the next. The core retries all of them at the same time, but
 	// in several steps.
 	swapWait = 400 * time.Millisecond
 )
+
+// flow recognizes a steady flow of writes.
+type flow struct {
+	mu    sync.Mutex
+	count int
+	last  time.Time
+}
+
+// add counts a write, and reports whether it is part of a steady flow.
+func (f *flow) add(now time.Time) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if now.Sub(f.last) > flowGap {
+		f.count = 0
+	}
+	f.count, f.last = f.count+1, now
+	return f.count > steadyAfter
+}
 
 // pacer counts the writes whose results the core does not have yet.
 type pacer struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/stripesim"
 	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // showOffers adds what a buyer sees in Shopify and in Stripe to the account.
@@ -20,12 +21,14 @@ func (s *story) showOffers(store, payments *site) {
 	s.table([]string{"SKU", "Product", "Option", "Price", "Struck through"}, offers)
 	offers = payments.rows("catalog.variant", "sku", "title", "price")
 	payments.Sim.Edit(func(e simkit.Editor) {
-		for i, product := range e.(*stripesim.Account).All("products") {
-			offers[i] = append(offers[i], fmt.Sprint(product["active"]))
+		account := e.(*stripesim.Account)
+		for i, product := range account.All("products") {
+			price := lists.Find(account.All("prices"), func(price stripesim.Object) bool { return price["id"] == product["default_price"] })
+			offers[i] = append(offers[i], fmt.Sprint(price["tax_behavior"]), fmt.Sprint(product["active"]))
 		}
 	})
 	s.section("What a buyer sees in Stripe")
-	s.table([]string{"SKU", "Name", "Price", "On sale"}, offers)
+	s.table([]string{"SKU", "Name", "Price", "Tax", "On sale"}, offers)
 }
 
 func TestBuyersPayTheSameInShopifyAndStripe(t *testing.T) {
@@ -73,6 +76,9 @@ func TestBuyersPayTheSameInShopifyAndStripe(t *testing.T) {
 		store.change("catalog.product", values{"title": "Baseball cap"}, values{"title": "Summer cap"})
 		store.change("catalog.product", values{"title": "Winter hat"}, values{"status": "active"})
 	})
+	s.do("The store now sells the mug only at the till.", func() {
+		store.Sim.Edit(func(e simkit.Editor) { e.(*shopifysim.Shop).SetChannels(mug, false, false) })
+	})
 	s.showOffers(store, payments)
 	s.compare(s.account.String() + s.showAdministration())
 }
@@ -100,7 +106,7 @@ func TestAddressesAndNamesArriveAsPeopleEnteredThem(t *testing.T) {
 	s.day("The week")
 	s.do("Ana moves to Toronto, and enters her new address in the store.", func() {
 		store.change("contact.contact", values{"email": "ana@example.com"},
-			values{"address": "line1=2 King Street, city=Toronto, region=ON, postal_code=M5H 1A1, country=CA"})
+			values{"address": "line1=2 King Street, line2=Apt 4, city=Toronto, region=ON, postal_code=M5H 1A1, country=CA"})
 	})
 	s.do("The accountant replaces her name in Stripe by that of her company.", func() {
 		payments.change("contact.contact", values{"email": "ana@example.com"}, values{"first_name": "Globex", "last_name": "Inc."})

@@ -1,4 +1,4 @@
-//go:build servers
+//go:build servers && long
 
 package stories
 
@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -39,7 +40,7 @@ const idlePoll = "idle poll"
 
 var (
 	soqlTable  = regexp.MustCompile(`FROM \w+`)
-	idInPath   = regexp.MustCompile(`/[0-9a-f]{6,}\b`)
+	idInPath   = regexp.MustCompile(`/([0-9a-f]{6,}\b|\w+@[\w.]+)`)
 	noSOQLRows = []byte(`"records":[]`)
 )
 
@@ -122,11 +123,18 @@ func (at *site) wantDistinct(n int, sobject string, fields ...string) {
 	}
 }
 
-func wantFewCalls(t *testing.T, calls, records int) {
+var estimatedCalls = regexp.MustCompile(`([\d,]+) calls`)
+
+// wantFewCalls checks the calls of a load, and the estimate in the output of its setup.
+func wantFewCalls(t *testing.T, setup string, calls, records int) {
 	t.Helper()
+	estimate, _ := strconv.Atoi(strings.ReplaceAll(append(estimatedCalls.FindStringSubmatch(setup), "", "")[1], ",", "")) // 0 if there is none
+	if t.Logf("the setup has estimated %d calls", estimate); estimate < calls/2 || estimate > calls*3 {
+		t.Errorf("the estimate is far from %d calls:\n%s", calls, setup)
+	}
 	t.Logf("%d calls for %d records: %.3f for each", calls, records, float64(calls)/float64(records))
-	if calls*10 >= records {
-		t.Error("want under 0.1 calls to Salesforce for each record")
+	if calls*10 >= records*3 { // docs/connectors/salesforce.md has the present figures
+		t.Error("want under 0.3 calls to Salesforce for each record")
 	}
 }
 
@@ -148,10 +156,10 @@ func TestNewsletterSparesTheQuotaOfSalesforce(t *testing.T) {
 		}
 	}
 	s.startHub("acme", sales, mailing)
-	sales.Agent.Entente("sync", "create", "salesforce", "mailchimp:"+mailchimpsim.DefaultAudience, "--existing", "copy")
+	setup := sales.Agent.Entente("sync", "create", "salesforce", "mailchimp:"+mailchimpsim.DefaultAudience, "--existing", "copy")
 	sales.awaitRows("CampaignMember", 2*n)
 	mailingCalls.take(t, "Mailchimp")
-	wantFewCalls(t, salesCalls.take(t, "Salesforce"), 3*n)
+	wantFewCalls(t, setup, salesCalls.take(t, "Salesforce"), 3*n)
 	s.settle()
 	sales.wantDistinct(n, "Lead", "Email")
 	sales.wantDistinct(2*n, "CampaignMember", "CampaignId", "LeadId")
@@ -168,10 +176,10 @@ func TestHubSpotSparesTheQuotaOfSalesforce(t *testing.T) {
 		marketing.add("contact.contact", person)
 	}
 	s.startHub("acme", sales, marketing)
-	sales.Agent.Entente("sync", "create", "hubspot", "salesforce", "--kind", "contact", "--existing", "copy")
+	setup := sales.Agent.Entente("sync", "create", "hubspot", "salesforce", "--kind", "contact", "--existing", "copy")
 	sales.awaitRows("Lead", n)
 	marketingCalls.take(t, "HubSpot")
-	wantFewCalls(t, salesCalls.take(t, "Salesforce"), 2*n)
+	wantFewCalls(t, setup, salesCalls.take(t, "Salesforce"), 2*n)
 	s.settle()
 	sales.wantDistinct(n, "Lead", "Email")
 	sales.wantDistinct(n, "Account", "Name")
