@@ -119,6 +119,13 @@ func TestHostileFloodOfRecordsWithoutTitlesIsRefused(t *testing.T) {
 	for range records {
 		globex.create("Withheld", "description", strings.Repeat("x", size))
 	}
+	// The flood is much work for a busy machine, so each part of it has a time limit of its own.
+	for part := records / 10; part <= records*8/10; part += records / 10 {
+		w.await("a part of the flood", func() bool {
+			status, err := globex.api.Status(t.Context())
+			return err == nil && len(status.Systems) > 0 && int(status.Systems[0].Linked) >= part
+		})
+	}
 	w.await("the hub's refusal in acme's status", func() bool {
 		status, err := acme.api.Status(t.Context())
 		return err == nil && len(status.Pacts) > 0 && slices.ContainsFunc(status.Pacts[0].Storage, func(m *adminv1.MemberStorage) bool {

@@ -161,7 +161,7 @@ func TestTextOverThePactsLimitArrivesAsItsBeginningAndAFile(t *testing.T) {
 func TestFileOfALongTextFollowsItsEditsAndWithdrawal(t *testing.T) {
 	for name, size := range map[string]int{"over the target's limit": 40_000, "over the pact's limit": 65_000} {
 		t.Run(name, func(t *testing.T) {
-			s := newFixture(t, githubsim.Definition(), jirasim.DataCenter(), 20*time.Millisecond)
+			s := newFixture(t, githubsim.Definition(), jirasim.DataCenter(), 500*time.Millisecond) // a poll may convert the long texts again
 			s.start()
 			var key connectors.Key
 			description, comment := longText("Crash report", size), longText("Password hunter2", size)

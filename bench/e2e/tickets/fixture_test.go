@@ -25,7 +25,7 @@ type fixture struct {
 
 // newFixture starts the simulators, but not the rig.
 func newFixture(t *testing.T, first, second simkit.Definition, poll time.Duration) *fixture {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*rig.Timeout)
 	t.Cleanup(cancel)
 	s := &fixture{t: t, ctx: ctx}
 	for i, d := range []simkit.Definition{first, second} {
