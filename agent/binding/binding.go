@@ -83,12 +83,15 @@ type Binding struct {
 	view filterView
 	// createMissing lists the local fields for which the connector creates a missing group, version or the like.
 	createMissing []string
-	// negatedTests has the comparisons by which match excludes values, such as it.group != "HR".
-	negatedTests []expr.Test
+	// equalityTests has the comparisons of match that name values, such as it.group != "HR".
+	equalityTests []expr.Test
 	// exclusions has the negated tests of match that a renamed group or the like would defeat. It is nil before ForSystem.
 	exclusions []exclusion
 	// renames has the values that an administrator has renamed, by local field. It is nil before ForSystem.
 	renames map[string]mapping.Renames
+	// matchRenames has the renamed values that match calls by their former names, by local field or path. It is nil before
+	// ForSystem.
+	matchRenames map[string]mapping.Renames
 }
 
 var (

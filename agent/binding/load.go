@@ -82,7 +82,7 @@ func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
 		return nil, more
 	}
 	l.b.selection, l.b.view, l.b.warnings = findSelection(l.b), newFilterView(l.b), slices.Clone(findings)
-	l.b.ruleDigests, l.b.negatedTests = digestRules(l.b), findNegatedTests(l.b.match)
+	l.b.ruleDigests, l.b.equalityTests = digestRules(l.b), findEqualityTests(l.b.match)
 	l.b.dependsOn = findDependents(l.b)
 	return l.b, findings
 }

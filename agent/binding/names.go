@@ -17,8 +17,8 @@ import (
 
 // This file handles the local fields that hold the names of groups, versions and the like (see connectors.Lookup). Such names
 // are added and renamed in daily work, which is a risk for a match. The match it.group != "HR" would share all tickets of HR as
-// soon as the group is renamed. checkNames reports unknown names when a binding is checked, and checkExclusions holds the
-// affected records while it runs.
+// soon as the group is renamed. Where the group's id is known, the match follows it (see findMatchRenames). Otherwise checkNames
+// reports the unknown name when a binding is checked, and checkExclusions holds the affected records while it runs.
 //
 // The file also handles paths, such as assignment_group.manager.email, which read a field of a referenced record.
 
@@ -47,7 +47,7 @@ func findPaths(fields []string, match *expr.Program) []string {
 }
 
 // withPaths adds the paths that b uses to schema, as if they were fields. It also returns a copy of b whose match reads these
-// paths as fields.
+// paths as fields, and follows the renames in schema.
 func withPaths(b *Binding, schema connectors.Schema) (*Binding, connectors.Schema) {
 	var paths []string
 	for _, path := range b.selection.Paths {
@@ -57,6 +57,7 @@ func withPaths(b *Binding, schema connectors.Schema) (*Binding, connectors.Schem
 	}
 	out := *b
 	out.match = b.match.WithPaths(func(path string) bool { return slices.Contains(paths, path) })
+	out.matchRenames = findMatchRenames(b, schema)
 	return &out, schema
 }
 
@@ -141,7 +142,7 @@ func (c *schemaCheck) checkNames() {
 			continue
 		}
 		for _, name := range t.unknown {
-			if _, isFollowed := c.b.renames[t.field.Name][name]; isFollowed {
+			if _, isFollowed := c.b.matchRenames[t.field.Name][name]; isFollowed {
 				continue
 			}
 			message, suggestion := t.explain(name)
@@ -189,10 +190,11 @@ type exclusion struct {
 	known map[string]bool // the field's options
 }
 
-// findExclusions returns the exclusions in a match.
-func findExclusions(match *expr.Program, fields map[string]connectors.FieldSchema) (all []exclusion) {
-	for _, t := range nameTests(match, fields) {
+// findExclusions returns the exclusions in the match of b.
+func findExclusions(b *Binding, fields map[string]connectors.FieldSchema) (all []exclusion) {
+	for _, t := range nameTests(b.match, fields) {
 		if t.negated && t.field.Lookup != nil {
+			t.unknown = lists.Without(t.unknown, func(name string) bool { return b.matchRenames[t.field.Name][name] != "" })
 			e := exclusion{t, map[string]bool{}}
 			for _, name := range optionsOf(&t.field) {
 				e.known[name] = true
@@ -229,32 +231,48 @@ func checkExclusions(all []exclusion, local map[string]value.Value) *model.Probl
 	return nil
 }
 
-// unknownNames returns the names that schema lacks in the fields by which the match excludes records, each as FIELD=VALUE. It
-// checks the names in the record local. It also checks the names in the match, because the match may be newer than the schema.
+// unknownNames returns the names that schema lacks in the fields that the match compares with names, each as FIELD=VALUE. It
+// checks the names in the record local. It also checks the excluded names in the match, because the match may be newer than the
+// schema.
 func unknownNames(b *Binding, schema connectors.Schema, local map[string]value.Value) (unknown []string) {
-	for _, t := range b.negatedTests {
-		name := t.Field
-		f, ok := schema.Field(name)
-		if !ok {
-			f, _ = schema.Path(name)
-		}
-		if f.Lookup == nil || f.Lookup.Unlisted {
+	for _, t := range b.equalityTests {
+		f := fieldOrPath(schema, t.Field)
+		hasExclusion := t.Negated && f.Lookup != nil && !f.Lookup.Unlisted
+		if !hasExclusion && len(f.ValueIDs) == 0 {
 			continue
 		}
-		for _, text := range append(namesIn(local[name]), t.Literals...) {
-			if text != "" && !slices.Contains(f.Values, text) && !slices.Contains(f.Lookup.Retired, text) {
-				unknown = append(unknown, name+"="+text)
+		names := namesIn(local[t.Field])
+		if hasExclusion {
+			names = append(names, lists.Without(t.Literals, func(name string) bool { return f.ValueIDs[name] != "" })...)
+		}
+		for _, name := range names {
+			if name != "" && !hasOption(&f, name) {
+				unknown = append(unknown, t.Field+"="+name)
 			}
 		}
 	}
 	return unknown
 }
 
-// findNegatedTests returns the tests by which match may exclude names.
-func findNegatedTests(match *expr.Program) []expr.Test {
+// hasOption reports whether name is one of optionsOf(f).
+func hasOption(f *connectors.FieldSchema, name string) bool {
+	return slices.Contains(f.Values, name) || f.Lookup != nil && slices.Contains(f.Lookup.Retired, name)
+}
+
+// fieldOrPath describes a local field or a path. The result is zero if schema has neither.
+func fieldOrPath(schema connectors.Schema, name string) connectors.FieldSchema {
+	f, ok := schema.Field(name)
+	if !ok {
+		f, _ = schema.Path(name)
+	}
+	return f
+}
+
+// findEqualityTests returns the tests by which match may select or exclude names.
+func findEqualityTests(match *expr.Program) []expr.Test {
 	if match == nil {
 		return nil
 	}
 	tests := match.WithPaths(func(string) bool { return true }).Tests()
-	return slices.DeleteFunc(tests, func(t expr.Test) bool { return !t.Negated || t.Comparison != expr.Equals })
+	return slices.DeleteFunc(tests, func(t expr.Test) bool { return t.Comparison != expr.Equals })
 }

@@ -1,12 +1,15 @@
 package binding_test
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func groupSchema(groups ...string) connectors.Schema {
@@ -110,7 +113,43 @@ func TestConditionFollowsARenamedStatus(t *testing.T) {
 	}
 }
 
-func TestRenamedGroupOfAConditionIsReported(t *testing.T) {
+func TestConditionFollowsARenamedGroup(t *testing.T) {
+	schemaWith := func(ids map[string]string) connectors.Schema {
+		schema := groupSchema(lists.SortedKeys(ids)...)
+		schema.Fields[3].ValueIDs = ids
+		teams := schema.Fields[3]
+		teams.Name, teams.Kind, teams.Paths = "teams", connectors.FieldSet, false
+		schema.Fields = append(schema.Fields, teams)
+		return schema
+	}
+	recordOf := func(group string) locals {
+		return locals{"group": value.Text(group), "group.name": value.Text(group), "teams": connectors.SetOf([]string{group, "Old"})}
+	}
+	for match, selects := range map[string]bool{
+		`it.group == "Database"`: true, `it.group.name in ["Database"]`: true, `("Database" in it.teams)`: true,
+		`it.group != "Database"`: false, `it.group.name != "Database"`: false, `(!("Database" in it.teams))`: false,
+	} {
+		b := load(t, "fields: {title: summary}\nmatch: "+match)
+		before, after := schemaWith(map[string]string{"Database": "1", "Network": "2"}), schemaWith(map[string]string{"DB": "1", "Network": "2"})
+		if got := b.UnknownValues(before, recordOf("DB")); len(got) != 1 {
+			t.Errorf("%s: the new name does not reload the schema: %v", match, got)
+		}
+		binding.IDsOfMatch(b, before).AddTo(&after)
+		for group, want := range map[string]bool{"DB": selects, "Database": selects, "Network": !selects} {
+			if got, p := b.ForSystem(after, connectors.Capabilities{}).InScope(recordOf(group)); got != want || p != nil {
+				t.Errorf("%s: got %t and %v for %s", match, got, p, group)
+			}
+		}
+		if missing, unknown := b.Checks().MissingNames(after), b.UnknownValues(after, recordOf("DB")); len(missing)+len(unknown) > 0 {
+			t.Errorf("%s: the rename is reported: %v, %v", match, missing, unknown)
+		}
+		if got, want := binding.IDsOfMatch(b, after), binding.IDsOfMatch(b, before); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: the ids to keep are %v after the rename, want %v", match, got, want)
+		}
+	}
+}
+
+func TestMissingGroupOfAConditionIsReported(t *testing.T) {
 	checks := load(t, "fields: {title: summary}\nmatch: it.group == 'Database'").Checks()
 	if before, after := checks.MissingNames(groupSchema("Database")), checks.MissingNames(groupSchema("DB")); len(before) != 0 || len(after) != 1 {
 		t.Errorf("got %v before the rename, and %v after it", before, after)

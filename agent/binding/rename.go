@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
@@ -89,22 +88,6 @@ func withRenames(b *Binding, schema connectors.Schema) *Binding {
 	return out
 }
 
-// withNamesOfMatch returns local with the former name of each renamed value that the match still calls by that name.
-func withNamesOfMatch(b *Binding, local map[string]value.Value) map[string]value.Value {
-	if len(b.renames) == 0 || b.match == nil {
-		return local
-	}
-	out := maps.Clone(local)
-	for _, t := range b.match.Tests() {
-		for _, name := range t.Literals {
-			if current, renamed := b.renames[t.Field][name]; renamed && t.Comparison == expr.Equals && local[t.Field].AsText() == current {
-				out[t.Field] = value.Text(name)
-			}
-		}
-	}
-	return out
-}
-
 // FormerNames returns the forms that local had before an administrator renamed some of its values. It implements
 // model.EnumBinding.
 func (b *Binding) FormerNames(local model.Tuple) []model.Tuple {
@@ -157,5 +140,5 @@ func UnknownStatuses(schema connectors.Schema, workflows map[string]connectors.W
 
 // mayBeRenamed reports whether name may be the new name of one of the values of f.
 func mayBeRenamed(f *connectors.FieldSchema, name string) bool {
-	return len(f.ValueIDs) > 0 && name != "" && !slices.Contains(f.Values, name)
+	return len(f.ValueIDs) > 0 && name != "" && !hasOption(f, name)
 }

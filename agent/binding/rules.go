@@ -199,7 +199,7 @@ func (b *Binding) ForSystem(schema connectors.Schema, caps connectors.Capabiliti
 		return r.ForSystem(caps, comments)
 	})
 	out.view.schema = fieldsByName(schema.Fields)
-	out.exclusions = findExclusions(out.match, out.view.schema)
+	out.exclusions = findExclusions(out, out.view.schema)
 	return out
 }
 
@@ -251,7 +251,7 @@ func (b *Binding) MayOverflow(f crdt.Field, local map[string]value.Value) bool {
 
 // UnknownValues returns the values of a record that schema lacks, each as FIELD=VALUE. An administrator has probably added or
 // renamed these values since the schema was read. Only the values that matter are returned: a value that a table would map by
-// its ID or its category, and a name in a field by which the match excludes records.
+// its ID or its category, and a name in a field that the match compares with names.
 func (b *Binding) UnknownValues(schema connectors.Schema, local map[string]value.Value) (unknown []string) {
 	for _, name := range b.names {
 		r := b.fields[name]

@@ -323,5 +323,6 @@ func (r *reader) system(c *Connection, b bindingRef) (agent.System, bool) {
 		Name: b.System(), Connection: c.Env.Name, Object: object, Binding: b.binding, Header: b.Header, Concurrency: c.file.Concurrency,
 		Poll: c.file.Poll, IdlePoll: c.file.IdlePoll, Schedule: c.schedule, Sweep: c.file.Sweep, BackfillBefore: c.file.backfillBefore(),
 		AmbiguousWait: c.file.AmbiguousWait, WebhookSettings: r.encodeWebhookOwner(c, b), Connector: c.Spec, Options: c.Env.Options,
+		State: c.Env.State,
 	}, len(errs) == 0
 }

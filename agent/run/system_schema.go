@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"errors"
 	"reflect"
 	"strings"
 	"sync"
@@ -59,6 +60,9 @@ func (set *Systems) loadSchema(ctx context.Context, s *System) error {
 	if old := s.Schema.Load(); old != nil {
 		binding.KeepFormerNames(&schema, *old)
 	}
+	if err := followNames(set, s, &schema); err != nil {
+		set.config.Log.Warn("cannot keep the ids of the names in the condition; a rename may need a correction", "system", s.Name, "error", err)
+	}
 	set.config.Hooks.Schemas.Store(s.Name, &schema)
 	if old := s.Schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
 		if err := reconfigureSystem(set, s); err != nil {
@@ -71,8 +75,15 @@ func (set *Systems) loadSchema(ctx context.Context, s *System) error {
 	return nil
 }
 
-// schemaWarnings lists what setup could not show: that the project has become public, that a group in the condition has been
-// renamed, or which fields the project of a route does not take.
+// followNames adds the former names of the groups and the like in a system's match to its schema, and stores their ids.
+func followNames(set *Systems, s *System, schema *connectors.Schema) error {
+	stored, err := set.config.StoredNames(s.config)
+	stored.AddTo(schema)
+	return errors.Join(err, set.config.StoreNames(s.config, binding.IDsOfMatch(s.Binding, *schema)))
+}
+
+// schemaWarnings lists what setup could not show: that the project has become public, that a group in the condition is
+// gone, or which fields the project of a route does not take.
 func schemaWarnings(b *binding.Binding, schema connectors.Schema) (warnings []string) {
 	for _, f := range append(b.Checks().CheckAudience(schema), b.Checks().MissingNames(schema)...) {
 		warnings = append(warnings, f.Code+": "+f.Message+"; "+f.Suggestion+" in "+b.File())

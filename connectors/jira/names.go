@@ -58,6 +58,7 @@ func (o *object) describeNames(ctx context.Context, fields []connectors.FieldSch
 			}
 		}
 		f.Values, f.Lookup = slices.Clone(described[noun].Values), new(*described[noun].Lookup)
+		f.ValueIDs = described[noun].ValueIDs
 	}
 	return nil
 }

@@ -180,6 +180,7 @@ func (o *object) describeReferences(ctx context.Context, t *table, fields []conn
 			}
 		}
 		f.Values, f.Lookup, f.Syntax = slices.Clone(described[to].Values), new(*described[to].Lookup), connectors.Syntax{}
+		f.ValueIDs = described[to].ValueIDs
 		if f.Paths {
 			f.Kind, f.Lookup.NameKey, f.Lookup.IDKey = connectors.FieldEnum, to.display, fieldID
 		}

@@ -330,6 +330,9 @@ func checkBinding(ctx context.Context, c *spec.Config, s *spec.System, listable 
 			out.addError(err)
 			return
 		}
+		names, err := c.StoredNames(s)
+		out.addError(err)
+		names.AddTo(&schema)
 		out.add(bindingCheck, problem.InFiles(slices.Concat(s.Binding.Checks().CheckSchema(schema), s.Binding.Checks().CheckWrites(s.Capabilities())))...)
 		if out.err == nil {
 			out.results[0].Message += fmt.Sprintf(", has %d fields", len(schema.Fields))

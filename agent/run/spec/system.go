@@ -31,6 +31,8 @@ type System struct {
 	// Connector and the connection's Options provide the ready rules for fields that are added later. They may be zero.
 	Connector connectors.Spec
 	Options   any
+	// State is the state of the connection. It may be nil.
+	State connectors.State
 	// Header takes the place of a nil Binding, and is compiled with Config.Pacts. If its pact is
 	// missing or it does not fit, only this system stays stopped, and the status shows why.
 	Header *binding.Header

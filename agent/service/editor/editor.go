@@ -241,6 +241,9 @@ func (s *Service) startLoading(ctx context.Context, system System, discoverer co
 		defer cancel()
 		schema, err := discoverer.Discover(ctx)
 		if cached.err, cached.at = err, s.env.Now(); err == nil {
+			if system.KnownSchema != nil {
+				binding.KeepFormerNames(&schema, *system.KnownSchema)
+			}
 			cached.schema, cached.ready = &schema, readyBinding(system, s.env.Site, schema)
 		}
 		s.mu.Lock()

@@ -13,6 +13,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -97,7 +98,7 @@ type search struct {
 	generation int64
 }
 
-// Describe sets the Values and the Lookup of f from a new listing.
+// Describe sets the Values, the ValueIDs and the Lookup of f from a new listing.
 func (d *Directory) Describe(ctx context.Context, f *connectors.FieldSchema) error {
 	var items []Item
 	err := ErrTooMany
@@ -113,9 +114,11 @@ func (d *Directory) Describe(ctx context.Context, f *connectors.FieldSchema) err
 	return nil
 }
 
-// Describe sets the Values and the Lookup of f, for a connector that has the items already.
+// Describe sets the Values, the ValueIDs and the Lookup of f, for a connector that has the items already. A name that several
+// items have gets no id.
 func Describe(f *connectors.FieldSchema, noun string, items []Item) {
 	var active, retired []string
+	ids := map[string]string{}
 	for _, it := range items {
 		switch {
 		case it.Name == "":
@@ -123,7 +126,15 @@ func Describe(f *connectors.FieldSchema, noun string, items []Item) {
 			retired = append(retired, it.Name)
 		default:
 			active = append(active, it.Name)
+			if id, seen := ids[it.Name]; seen && id != it.ID {
+				it.ID = ""
+			}
+			ids[it.Name] = it.ID
 		}
+	}
+	maps.DeleteFunc(ids, func(_, id string) bool { return id == "" })
+	if f.ValueIDs = nil; len(ids) > 0 {
+		f.ValueIDs = ids
 	}
 	f.Values, f.Lookup = lists.SortedSet(active), &connectors.Lookup{Noun: noun, Retired: lists.SortedSet(retired)}
 }

@@ -62,6 +62,9 @@ func (a *Account) createGroup(c *call) (any, error) {
 	return simkit.Created(object{"group": a.renderGroup(id)}), nil
 }
 
+// RenameGroup gives a group another name, as an administrator would.
+func (a *Account) RenameGroup(id int64, name string) { a.groupNames[id] = name }
+
 func (a *Account) renderGroup(id int64) object {
 	return object{"id": id, "name": a.groupNames[id], "deleted": false, "default": id == SupportGroup, "is_public": id != SecurityGroup}
 }
