@@ -133,10 +133,10 @@ func (s *Shop) SetPrices(sku, price, compareAt string) error {
 	return nil
 }
 
-// Storefront returns the SKU, the product, the option, the price and the compare-at price of each variant that is on sale.
+// Storefront returns the SKU, the product, the option, the price and the compare-at price of each variant that is on sale in the online store.
 func (s *Shop) Storefront() (offers [][]string) {
 	for _, v := range s.variants {
-		if product := v.product.row(); product["status"].AsText() == "active" {
+		if product := v.product.row(); product["status"].AsText() == "active" && v.product.published {
 			offers = append(offers, []string{v.item.sku, product["title"].AsText(), strings.TrimPrefix(v.title(), defaultTitle), v.price, v.compareAt})
 		}
 	}
