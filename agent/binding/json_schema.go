@@ -188,7 +188,8 @@ func rowSchema(cell *yamlfile.Schema) *yamlfile.Schema {
 		return row
 	}
 	return yamlfile.AnyOf(cell, yamlfile.ListOf(cell),
-		keyed("write", "a local value that is written for this pact value, but read as another"),
+		keyed("write", "a local value that is written for this pact value, but read as another").
+			Add(keyKeep, "a local value that stays when this pact value is received", yamlfile.AnyOf(cell)),
 		keyed("set", "like write, and it also replaces the other values of its list"),
 		keyed("send", "a local value that is sent as this pact value, although a list has it"))
 }

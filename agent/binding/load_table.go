@@ -39,6 +39,9 @@ func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 		cells := oneOrMany(e.Value)
 		if keys := e.Value.Entries(); len(keys) > 0 {
 			row.Kind, cells[0] = rowKind(r.Field, keys), keys[0].Value
+			if keep, ok := e.Value.Get(keyKeep); ok {
+				row.Keep = slices.Concat(l.cells([]yamlfile.Node{keep}, len(r.Locals))...)
+			}
 		}
 		if len(r.Locals) > 1 && len(cells) == len(r.Locals) && !lists.ContainsBy(cells, yamlfile.Node.Shape, yamlfile.List) {
 			e.Value.Fail("binding.map", "write [[A, B]]: a list of combinations, each with one value per local field",
@@ -57,10 +60,16 @@ func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 	r.Table, r.ExplicitTable = mapping.NewTable(rows), true
 }
 
+// keyKeep is the second key of a row such as {write: VALUE, keep: VALUE}.
+const keyKeep = "keep"
+
 // rowKind returns the kind of a row such as {write: VALUE}, and validates the row's keys.
 func rowKind(f *pact.Field, keys []yamlfile.Entry) mapping.RowKind {
 	for i, e := range keys {
 		switch {
+		case e.Key == keyKeep && keys[0].Key == string(mapping.RowWrite):
+		case e.Key == keyKeep:
+			e.Value.FailKey("binding.map", "write {write: VALUE, keep: VALUE}", "keep must follow write")
 		case !slices.Contains(mapping.RowKeys(), e.Key):
 			e.Value.UnknownKey(e.Key, mapping.RowKeys())
 		case i > 0:

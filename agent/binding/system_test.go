@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/wording"
@@ -13,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 // bindTo binds fields to a system with one field, named x, and with comments.
@@ -142,8 +144,8 @@ func TestDateIsTakenInTheZoneOfTheSystem(t *testing.T) {
 		{"x", "US/Pacific", "2026-03-03T07:59:59Z", "2026-03-02T20:00:00Z"},
 		{"x", "Pacific/Auckland", "2026-03-01T11:00:00Z", "2026-03-01T23:00:00Z"},
 		{"{field: x, time_zone: UTC}", "Asia/Tokyo", "2026-03-02T23:00:00Z", "2026-03-02T12:00:00Z"},
-		{"x", "", "2026-03-02T23:00:00Z", "2026-03-02T12:00:00Z"},
-		{"x", "Osaka", "2026-03-02T23:00:00Z", "2026-03-02T12:00:00Z"},
+		{"x", "", "2026-03-02T00:00:00Z", "2026-03-02T12:00:00Z"},
+		{"x", "Osaka", "2026-03-02T12:00:00Z", "2026-03-02T12:00:00Z"},
 	} {
 		x := connectors.FieldSchema{Name: "x", Kind: connectors.FieldTime}
 		before := bindField(t, "due: "+c.rule, x)
@@ -159,6 +161,18 @@ func TestDateIsTakenInTheZoneOfTheSystem(t *testing.T) {
 		if model.RuleDigests(b) != model.RuleDigests(before) {
 			t.Errorf("%+v: the zone counts as a changed rule, so existing dates would be sent again", c)
 		}
+	}
+}
+
+func TestDateWaitsForAnUnknownZone(t *testing.T) {
+	b := bindField(t, "due: x", connectors.FieldSchema{Kind: connectors.FieldTime})
+	midnightInBerlin := time.Date(2026, 3, 2, 0, 0, 0, 0, time.FixedZone("", 3600))
+	if got, p := b.Get("due", shadow.TupleFrom(recordWith(value.Time(midnightInBerlin)))); p == nil || p.Code != mapping.CodeTimeZone {
+		t.Errorf("a time: got %v, %v", got, p)
+	}
+	wall := literal.WallTime(midnightInBerlin, midnightInBerlin.Location())
+	if got, p := b.Get("due", shadow.TupleFrom(recordWith(wall))); p != nil || !got.Equal(value.Date(midnightInBerlin)) {
+		t.Errorf("a column without a zone: got %v, %v", got, p)
 	}
 }
 

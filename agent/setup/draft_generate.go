@@ -143,12 +143,12 @@ func (d *Source) applyOptions(ctx context.Context, out *Draft, schema connectors
 	return d.addChoices(out.rules, p)
 }
 
-// noteUnknownZone asks for the time zone of each date that a system without a known zone stores as a time.
+// noteUnknownZone announces that the inbox will ask for the time zone of each date that a system without a known zone stores as a time.
 func noteUnknownZone(out *Draft, schema connectors.Schema, p *pact.Pact) {
 	for _, f := range p.Fields {
 		local, _ := schema.Field(out.rules[0].Local(string(f.Name)))
 		if f.Type == pact.TypeDate && local.Kind == connectors.FieldTime && schema.Zone == "" && p.Table == nil {
-			out.Notes = append(out.Notes, "this system reports no time zone, so "+string(f.Name)+" can arrive a day off; enter your users' zone as time_zone in its rule")
+			out.Notes = append(out.Notes, "this system reports no time zone, so "+string(f.Name)+" waits until you enter your users' zone as time_zone in its rule")
 		}
 	}
 }

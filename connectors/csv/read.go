@@ -37,7 +37,7 @@ func (t *table) Discover(ctx context.Context) (schema connectors.Schema, err err
 }
 
 func (f *format) schema(columns []string) (schema connectors.Schema) {
-	schema.Zone = f.TimeZone
+	schema.Zone = cmp.Or(f.TimeZone, "UTC")
 	for _, name := range slices.Sorted(slices.Values(columns)) {
 		schema.Fields = append(schema.Fields, connectors.FieldSchema{
 			Name: name, Kind: f.codec(name).kind, ReadOnly: f.Access == ReadOnly, Required: !f.GenerateKey && slices.Contains(f.Key, name),

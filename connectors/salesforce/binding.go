@@ -92,8 +92,8 @@ fields:
     field: Status
     map:                      # a new campaign has only the member statuses Sent and Responded
       sent: Sent
-      opened: {write: Sent}
-      bounced: {write: Sent}
+      opened: {write: Sent, keep: Responded}
+      bounced: {write: Sent, keep: Responded}
       clicked: Responded
     unmapped: hold
 tests:
@@ -101,6 +101,10 @@ tests:
     local: {Status: Sent}
     receive: {status: clicked}
     expect: {writes: {Status: Responded}}
+  - name: a response outlasts a later open
+    local: {Status: Responded}
+    receive: {status: opened}
+    expect: {writes: {}}
 `
 
 func bindings(pact string, _ any) []connectors.ReadyBinding {

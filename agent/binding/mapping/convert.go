@@ -177,12 +177,22 @@ func SameLocal(a, b value.Value) bool {
 }
 
 // dateOf converts a local time to the pact's date. It returns other values unchanged.
-func (r *Rule) dateOf(v value.Value) value.Value {
-	t, _, isTime := literal.TimeOf(v)
-	if r.Field.Type != pact.TypeDate || !isTime {
-		return v
+//
+// Without a zone, only two times of day name their date: midnight in UTC, which is how programs store a date, and noon in UTC,
+// which localForm writes. Any other time is a problem, because a user in Berlin who picks March 2 stores March 1 at 23:00.
+func (r *Rule) dateOf(v value.Value) (value.Value, *model.Problem) {
+	t, isWall, isTime := literal.TimeOf(v)
+	switch {
+	case r.Field.Type != pact.TypeDate || !isTime:
+		return v, nil
+	case isWall && !r.ExplicitZone:
+		return value.Date(t), nil
+	case r.lacksZone && !t.Truncate(12*time.Hour).Equal(t):
+		return value.Null(), &model.Problem{
+			Code: CodeTimeZone, Message: "the system stores this date as a time, and reports no time zone; enter your users' zone as time_zone in the field's rule",
+		}
 	}
-	return value.Date(t.In(cmp.Or(r.systemZone, r.Zone)))
+	return value.Date(t.In(cmp.Or(r.systemZone, r.Zone))), nil
 }
 
 // localForm converts v to the type of the local field. A number becomes a text if it is an amount of money or a part of a

@@ -51,6 +51,9 @@ func (t *Table) sortedRows() (rows []string) {
 		for _, tuple := range row.Tuples {
 			b = appendTuple(b, tuple)
 		}
+		if row.Keep != nil {
+			b = appendTuple(append(b, "keep"...), row.Keep)
+		}
 		rows = append(rows, string(b))
 	}
 	slices.Sort(rows)

@@ -57,6 +57,9 @@ func (r *Rule) WithRenames(renames Renames) *Rule {
 		rows := slices.Clone(r.Table.Rows)
 		for i, row := range rows {
 			rows[i].Tuples = lists.Map(row.Tuples, func(tuple []value.Value) []value.Value { return lists.Map(tuple, renames.Value) })
+			if row.Keep != nil {
+				rows[i].Keep = lists.Map(row.Keep, renames.Value)
+			}
 		}
 		out.Table = NewTable(rows)
 	}

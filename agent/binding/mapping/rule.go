@@ -55,6 +55,7 @@ const (
 	CodeNotReturned = "value.not_returned" // the system did not return the field
 	CodeNoPath      = "value.no_path"      // no transitions lead to the status
 	CodeCurrency    = "value.currency"     // the system cannot store the currency of an amount
+	CodeTimeZone    = "value.time_zone"    // the day of a time is unknown without a time zone
 	CodeTooComplex  = "value.too_complex"  // a text exceeds the limits of package markup
 )
 
@@ -170,6 +171,8 @@ type Rule struct {
 	needsPlaceNames bool
 	// systemZone is the time zone of the system or its account, or nil. InZone sets it.
 	systemZone *time.Location
+	// lacksZone is true if neither the system nor the binding names a zone. InZone sets it.
+	lacksZone bool
 	// labelsImages is true if an image of an attachment is written as a label. WithoutFiles sets it.
 	labelsImages bool
 	// files has the attachments of one record, which its rich text may display. ForRecord sets it.
@@ -258,7 +261,11 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 	if r.IsPart {
 		coerce = coercePart
 	}
-	v, p := coerce(r.Field.Type, r.dateOf(current[0]))
+	v, p := r.dateOf(current[0])
+	if p != nil {
+		return v, p
+	}
+	v, p = coerce(r.Field.Type, v)
 	if p != nil && p.Code == CodeUnmapped {
 		return v, r.unmappedLocal(p.Message, current)
 	}

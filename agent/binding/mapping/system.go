@@ -44,14 +44,14 @@ func (r *Rule) ForField(f connectors.FieldSchema, isKey bool) *Rule {
 	return &out
 }
 
-// InZone returns a copy of r that takes the day of a local time in the zone of the system, unless the binding names a zone. The
-// zone is not part of the rule's digest, so a date that has synced already is converted again only when it changes.
+// InZone returns a copy of r that takes the day of a local time in the zone of the system, unless the binding names a zone. zone
+// may be nil. It is not part of the rule's digest, so a date that has synced already is converted again only when it changes.
 func InZone(r *Rule, zone *time.Location) *Rule {
 	if r.ExplicitZone || r.Field.Type != pact.TypeDate {
 		return r
 	}
 	out := *r
-	out.systemZone = zone
+	out.systemZone, out.lacksZone = zone, zone == nil
 	return &out
 }
 

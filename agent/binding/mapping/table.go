@@ -30,6 +30,8 @@ type Row struct {
 	// Tuples is never empty. The first tuple is written when Value is received.
 	Tuples [][]value.Value
 	Kind   RowKind
+	// Keep is a tuple that stays when Value is received, although it stands for another value. Only a RowWrite may have one.
+	Keep []value.Value
 	// Path is the row's place in the binding file.
 	Path string
 }
@@ -141,13 +143,16 @@ func (t *Table) row(v value.Value) (Row, bool) {
 
 // keeps reports whether a ticket that has the given tuple needs no write when v is received.
 //
-// No write is needed if the tuple is the very tuple that v writes. Another tuple that stands for v usually stays too: with
-// `done: [Closed, Rejected]`, a rejected ticket stays rejected. Such a tuple is overwritten in two cases:
+// No write is needed if the tuple is the very tuple that v writes, or its row's Keep. Another tuple that stands for v usually
+// stays too: with `done: [Closed, Rejected]`, a rejected ticket stays rejected. Such a tuple is overwritten in two cases:
 //   - The row of v is a pair, or the tuple is in a pair.
 //   - Another list writes the tuple, and lacks the tuple that v writes. With `waiting: [Pending]` and
 //     `in_progress: [Working, Pending]`, receiving in_progress changes Pending to Working.
 func (t *Table) keeps(v value.Value, tuple []value.Value) bool {
 	row, ok := t.row(v)
+	if row.Keep != nil && sameTuple(row.Keep, tuple) {
+		return true
+	}
 	if !ok || !t.Lists(row, tuple) {
 		return false
 	}

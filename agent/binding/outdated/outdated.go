@@ -52,7 +52,7 @@ func Find(p *pact.Pact, systems []System) (all []Correction) {
 		}
 		s := &subject{System: system, terms: p, root: binding.RootOf(system.Header), all: systems}
 		for _, check := range []func() (fault string, edit func(*yamlfile.Editor)){
-			s.price, s.offer, s.channel, s.address, s.street, s.busySource, s.busyOccurrence, s.busyCopy, s.chat,
+			s.price, s.offer, s.channel, s.address, s.street, s.response, s.busySource, s.busyOccurrence, s.busyCopy, s.chat,
 		} {
 			if fault, edit := check(); edit != nil {
 				all = append(all, Correction{System: system.System(), Fault: fault, edit: edit})
@@ -155,6 +155,27 @@ func (s *subject) street() (string, func(*yamlfile.Editor)) {
 	}
 	return "the second line of an address is left out", func(e *yamlfile.Editor) {
 		e.Set(local, "fields", "address", "parts", "line2")
+	}
+}
+
+// response keeps an open or a bounce from resetting a campaign member who has responded.
+func (s *subject) response() (string, func(*yamlfile.Editor)) {
+	if s.RecordIn(s.terms) != "membership" || s.Direction() == mapping.Send {
+		return "", nil
+	}
+	ready := s.readyBody()
+	outdated := lists.Filter(bindingfile.Node(ready, "fields", "status", "map").Entries(), func(row yamlfile.Entry) bool {
+		own := s.root.Child("fields", "status", "map", row.Key)
+		_, keeps := row.Value.Get("keep")
+		return keeps && len(own.Entries()) == 1 && own.Child("write").AsText() == row.Value.Child("write").AsText()
+	})
+	if len(outdated) == 0 {
+		return "", nil
+	}
+	return "a later open or bounce resets a campaign member who has responded", func(e *yamlfile.Editor) {
+		for _, row := range outdated {
+			e.Set(bindingfile.Value(ready, "fields", "status", "map", row.Key), "fields", "status", "map", row.Key)
+		}
 	}
 }
 

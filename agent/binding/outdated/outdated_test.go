@@ -24,6 +24,19 @@ const (
 	chat          = "write_only: true\nfields:\n  email: email\n"
 )
 
+const campaignMember = `record: membership
+fields:
+  campaign: CampaignId
+  contact: ContactId
+  status:
+    field: Status
+    map:
+      sent: Sent
+      opened: {write: Sent}
+      bounced: {write: Sent}
+      clicked: Responded
+`
+
 func TestCorrectionsCompileAndAreNeededOnce(t *testing.T) {
 	specs, err := all.Specs()
 	if err != nil {
@@ -44,6 +57,7 @@ func TestCorrectionsCompileAndAreNeededOnce(t *testing.T) {
 		"a whole address":         {"contact", []system{{"shopify", "fields:\n  email: email\n  address: address\n"}}, 0},
 		"one field for a street":  {"contact", []system{{"hubspot", "fields:\n  email: email\n  address: {parts: {line1: address, city: city}}\n"}}, 1},
 		"a store with channels":   {"catalog", []system{{"shopify", "fields:\n  handle: handle\n  title: title\n  status:\n    field: status\n    map: {draft: draft, active: active, archived: archived}\n"}}, 1},
+		"a campaign member":       {"contact", []system{{"salesforce", campaignMember}}, 1},
 		"a series":                {"event", []system{{"caldav", busySource + "  exceptions:\n    field: exceptions\n    items:\n      occurrence: occurrence\n"}}, 2},
 		"busy times":              {"event", []system{{"caldav", busySource}, {"caldav", calendarCopy}}, 2},
 		"a copy of whole events":  {"event", []system{{"caldav", "direction: send\nfields: {uid: uid, title: title}\n"}, {"caldav", calendarCopy}}, 0},

@@ -34,7 +34,7 @@ const (
 
 // The keys of a rule that edits set to a text, and those that they turn on and off.
 var (
-	textKeys   = []string{keyDirection, "unmapped", "fallback", "default", "currency", "receive_as"}
+	textKeys   = []string{keyDirection, "unmapped", "fallback", "default", "currency", "time_zone", "receive_as"}
 	switchKeys = []string{"send_internal", "all_files", "as_author", "live_mentions", "create_missing", keyReapply}
 )
 
@@ -234,6 +234,7 @@ func (d *draft) fittingKeys(f *pact.Field, hasTable bool) map[string]bool {
 		"fallback":       receives && f.Type == pact.TypePerson,
 		"default":        sends && slices.Contains(scalars, f.Type),
 		"currency":       f.Type == pact.TypeMoney,
+		"time_zone":      f.Type == pact.TypeDate && local.Kind == connectors.FieldTime,
 		"create_missing": receives && local.Lookup != nil && local.Lookup.Creatable,
 		keyReapply:       hasTable && f.Type == pact.TypeEnum && len(d.pact.Members) == 1,
 		keyConstants:     receives && f.Type == pact.TypeEnum,

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -151,6 +152,12 @@ func (o *Organization) Edit(key connectors.Key, values map[string]string) error 
 		return nil
 	}
 	return o.patchAsUser(key, ops)
+}
+
+// PickDueDate sets the due date of an issue as a user's date picker does: to the midnight at which the day begins in day's zone.
+func (o *Organization) PickDueDate(key connectors.Key, day time.Time) error {
+	midnight := time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, day.Location())
+	return o.patchAsUser(key, []operation{{"add", "/fields/" + fieldDueDate, midnight.UTC().Format(time.RFC3339)}})
 }
 
 // parentOperations returns the patch that gives a work item another parent, or none for "".

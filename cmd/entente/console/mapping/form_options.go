@@ -78,6 +78,11 @@ func (s *side) option(key string) web.Field {
 		field.Help = "Optional. The user name or e-mail address to assign if the other side's person is not found and your field is empty."
 	case "currency":
 		field.Help = "Only if your field has an amount without a currency."
+	case "time_zone":
+		field.Help = "The zone of your users, such as Europe/Berlin. If it is empty, Entente uses the zone that the system reports, or asks."
+		if s.Field.Type == pact.TypeComments {
+			field.Help = "The zone of the time in a copied comment's first line, such as Europe/Berlin. Empty means UTC."
+		}
 	case "receive_as":
 		field.Options = web.Options("internal=Internal notes, for staff only", "public=Public, also for customers")
 		if s.Field.Type != pact.TypeComments {
@@ -180,7 +185,7 @@ func (s *side) OtherSettings() (all []string) {
 		"via": "status changes follow the workflow step by step", "workflow": "the workflow's steps", "people": "a table of people",
 		"map": "a table of values", "debounce": "a delay before a change is sent", "max": "a size limit", "system_max": "a size limit",
 		"except": "values that are not synced",
-		"format": "the text format", "time_zone": "a time zone", "read": "an expression for sending", "write": "an expression for receiving",
+		"format": "the text format", "read": "an expression for sending", "write": "an expression for receiving",
 		"send": "a filter for the entries to send", "byline": "the first line of a received entry",
 	}
 	for _, key := range s.Rule.OtherKeys {
