@@ -24,7 +24,7 @@ func TestLearningTheZoneRewritesNoDate(t *testing.T) {
 	for _, s := range w.sites {
 		s.sys = memory.New(memory.Config{Name: string(s.name), Schema: fields, Now: func() time.Time { return time.UnixMilli(w.now).UTC() }})
 		s.conn = s.sys.Connector()
-		useZone(s, rules, "")
+		useZone(s, rules, "UTC") // as version 0.3 took it for every system
 	}
 	march := func(day, hour int) value.Value { return value.Time(time.Date(2026, 3, day, hour, 0, 0, 0, time.UTC)) }
 	wantDue := func(s *site, key connectors.Key, want value.Value) {
@@ -38,7 +38,13 @@ func TestLearningTheZoneRewritesNoDate(t *testing.T) {
 	w.runUntilIdle()
 	wantDue(globex, b, march(1, 12))
 
-	// The rules change too, as in an upgrade, so that each record is compared again.
+	// The rules change too, as in an upgrade, so that each record is compared again. At first, the systems report no zone.
+	useZone(acme, "due: due, title: {field: title, direction: receive}", "")
+	useZone(globex, "due: due, title: {field: title, direction: send}", "")
+	w.runUntilIdle()
+	wantDue(acme, a, march(1, 15))
+	acme.wantHolds()
+
 	useZone(acme, "due: due, title: {field: title, direction: send}", "Asia/Tokyo")
 	useZone(globex, "due: due, title: {field: title, direction: receive}", "Pacific/Auckland")
 	acme.edit(a, "title", "scanner")
