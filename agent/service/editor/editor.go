@@ -33,8 +33,11 @@ const codeEdit = "binding.edit"
 const (
 	// cacheTime is how long a system's fields and records are reused, so that typing causes no calls.
 	cacheTime = 30 * time.Second
-	// fullWait is how long a slow system may delay a request that needs its fields.
-	fullWait = 8 * time.Second
+	// firstWait is how long a slow system may delay a request that needs its fields, if none are known. It outlasts a rate limit
+	// per ten seconds, which the setup of a sync can just have used up.
+	firstWait = 20 * time.Second
+	// currentWait is how long it may delay a request that prefers the current fields to the last known ones.
+	currentWait = 8 * time.Second
 	// briefWait is how long it may delay a request that can use the last known fields, or none.
 	briefWait = 2 * time.Second
 	// schemaTimeout limits the reading of the fields, which continues after the request.
@@ -193,7 +196,15 @@ func (s *Service) recentSchema(ctx context.Context, system System) cachedSchema 
 	case cached.schema != nil:
 		return s.loadSchema(ctx, system, briefWait)
 	}
-	return s.loadSchema(ctx, system, fullWait)
+	return s.loadSchema(ctx, system, firstWait)
+}
+
+// currentSchema reads the fields again, and returns the last known ones if the system is slow or fails.
+func (s *Service) currentSchema(ctx context.Context, system System) cachedSchema {
+	if s.cachedSchema(system).schema != nil {
+		return s.loadSchema(ctx, system, currentWait)
+	}
+	return s.loadSchema(ctx, system, firstWait)
 }
 
 // lastKnownSchema is like recentSchema for a page that updates itself, and must neither use up the system's quota nor
@@ -272,11 +283,11 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 	}
 	switch {
 	case req.LastKnownFields && req.CurrentFields: // a preview, which needs fields of any age
-		d.useSchema(s.lastKnownSchema(ctx, d.system, fullWait))
+		d.useSchema(s.lastKnownSchema(ctx, d.system, firstWait))
 	case req.LastKnownFields:
 		d.useSchema(s.lastKnownSchema(ctx, d.system, briefWait))
 	case req.CurrentFields:
-		d.useSchema(s.loadSchema(ctx, d.system, fullWait))
+		d.useSchema(s.currentSchema(ctx, d.system))
 	default:
 		d.useSchema(s.recentSchema(ctx, d.system))
 	}

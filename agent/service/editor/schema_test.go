@@ -16,7 +16,7 @@ type slowSystem struct {
 	calls int
 }
 
-const slowAnswer = 4 * fullWait
+const slowAnswer = 2 * firstWait
 
 func (s *slowSystem) Discover(ctx context.Context) (connectors.Schema, error) {
 	s.calls++
@@ -61,23 +61,29 @@ func TestUnknownFieldsOfASlowSystemArriveLater(t *testing.T) {
 	})
 }
 
-// lateSystem describes its fields after the brief wait, and before the full one.
+// lateSystem describes its fields after a pause, as when the setup has used up the calls of ten seconds.
 type lateSystem struct{ *fixture }
 
 func (s lateSystem) Discover(ctx context.Context) (connectors.Schema, error) {
-	time.Sleep(2 * briefWait)
+	time.Sleep(11 * time.Second)
 	return s.fixture.Discover(ctx)
 }
 
-// Without the fields, the preview of a new sync would lack the copy's type.
-func TestAFirstPreviewWaitsForTheFields(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := newFixture(t)
-		f.system.Object = lateSystem{f}
-		resp, err := f.EditDraft(t.Context(), &adminv1.EditDraftRequest{System: "desk", LastKnownFields: true, CurrentFields: true})
-		if err != nil || len(resp.LocalFields) == 0 {
-			t.Errorf("got no fields: %v %s", err, resp.GetSchemaError())
-		}
-		time.Sleep(fullWait)
-	})
+// Without the fields, the preview of a new sync would lack the copy's type, and an export or an edit would fail.
+func TestFirstRequestWaitsOutARateLimit(t *testing.T) {
+	for name, req := range map[string]*adminv1.EditDraftRequest{
+		"preview": {System: "desk", LastKnownFields: true, CurrentFields: true},
+		"edit":    {System: "desk", CurrentFields: true},
+		"export":  {System: "desk"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t)
+			f.system.Object = lateSystem{f}
+			resp, err := f.EditDraft(t.Context(), req)
+			if err != nil || len(resp.LocalFields) == 0 {
+				t.Errorf("%s: got no fields: %v %s", name, err, resp.GetSchemaError())
+			}
+			time.Sleep(firstWait)
+		})
+	}
 }
