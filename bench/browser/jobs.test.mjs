@@ -134,7 +134,7 @@ test('calendars, with only the busy times, on a real Radicale', async (t) => {
   assert.doesNotMatch(await showExample(tab, 'Secret'), /secret/i);
   await picture(tab, 'calendars', 'Budget review');
   await start(tab);
-  for (const text of ['20270111T140000', 'UID:doctor']) await arrives('radicale', 'shared', text);
+  for (const text of ['20270111T140000', 'UID:entente-busy-doctor']) await arrives('radicale', 'shared', text);
   assert.doesNotMatch(await systems.records('radicale', 'shared'), /secret/i);
 });
 

@@ -94,7 +94,7 @@ test('hostile text is inert, and a stale undo is refused', async (t) => {
     await demo.editTicket('globex', key, { title });
     await demo.awaitTicket('acme', { number, title });
   };
-  await demo.editTicket('globex', key, { comment: hostile, author: hostile });
+  await demo.editTicket('globex', key, { comment: hostile, author: hostile, priority: 'Highest' }); // an edit for the undo
   await retitle(hostile);
   const tab = await demo.signIn('acme');
   // The rig fails the test if a script runs, or if a direction-changing character is in the text.
@@ -124,7 +124,7 @@ test('hostile text is inert, and a stale undo is refused', async (t) => {
   await retitle(hostile + '!');
   await tab.type(tab.field('Reason'), hostile);
   await tab.open(tab.button(/^Undo these changes/));
-  await tab.see(/Reverted \d.* and skipped [1-9]/); // the later edit stays
+  await tab.see(/Reverted [1-9].* and skipped [1-9]/); // the later edit stays
 
   await tab.goto('/audit');
   await inspect('audit-hostile');

@@ -73,7 +73,7 @@ type Scope struct {
 	PublicFiles     bool     `yaml:"public_files" doc:"without Experience Cloud, treat the files of users as public; default false"`
 	NotProvided     []string `yaml:"not_provided" doc:"required text fields, such as LastName, in which the text [not provided] stands for an empty value"`
 	Queue           string   `yaml:"queue" doc:"id of the queue that gets a record when its Owner is cleared; default: Entente's user"`
-	DuplicateAlerts string   `yaml:"duplicate_alerts" enum:"save,hold" doc:"what happens to a record for which a duplicate rule with the action Allow shows an alert; default: a new record is held, and an edit is saved"`
+	DuplicateAlerts string   `yaml:"duplicate_alerts" enum:"save,hold" doc:"what happens to a record for which a duplicate rule with the action Allow shows an alert; default: a new record waits in the inbox, and an edit is saved"`
 }
 
 const (
