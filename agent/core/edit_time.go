@@ -49,7 +49,7 @@ func advanceDated(st *waits.SystemState, e *event.Listed, nowMillis int64) {
 	if st.ListingBeganMillis == 0 {
 		st.ListingBeganMillis = nowMillis - e.Elapsed.Milliseconds()
 	}
-	if e.More {
+	if e.More || e.Behind {
 		return
 	}
 	if st.HasUndated = st.HasUndated && st.Items > st.MissingItems; !st.HasUndated {

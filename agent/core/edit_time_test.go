@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -141,6 +143,10 @@ func TestAConflictOfUnknownOrderAsks(t *testing.T) {
 			c := winner.openConflicts()[0]
 			winner.runRestoreCommand(event.RestoreCommand{Pact: "ops", Type: "product", Record: c.Loser.Key.Record, Field: "price", Op: c.Loser.ID()})
 		}, "11"},
+		"keep there": {func(_, winner *database) {
+			c := winner.openConflicts()[0]
+			winner.runRestoreCommand(event.RestoreCommand{Pact: "ops", Type: "product", Record: c.Loser.Key.Record, Field: "price", Op: c.Loser.ID(), Keep: true})
+		}, "22"},
 		"a later edit here":  {func(loser, _ *database) { loser.update("price", 33) }, "33"},
 		"a later edit there": {func(_, winner *database) { winner.update("price", 44) }, "44"},
 	} {
@@ -187,9 +193,20 @@ func TestAReadThatOvertakesTheLogWaitsForIt(t *testing.T) {
 	wantNewerWon(acme, globex, "product id=1 name=tea price=22")
 }
 
-// After a start, the log's stream takes some seconds to connect.
+// After a start, the log's stream takes some seconds to connect. The listings meanwhile hang, or end without an entry.
 func TestAConflictWaitsForASlowLog(t *testing.T) {
 	t.Parallel()
+	t.Run("no listing", func(t *testing.T) { awaitSlowLog(t, func(*database) {}) })
+	t.Run("empty listings", func(t *testing.T) {
+		awaitSlowLog(t, func(db *database) {
+			var cursor connectors.Cursor
+			db.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, "product"); return err })
+			db.step(event.Listed{NowMillis: db.clock(), System: "product", Next: cursor, Behind: true})
+		})
+	})
+}
+
+func awaitSlowLog(t *testing.T, list func(*database)) {
 	w, acme, globex := newProducts(t, 1, true, true)
 	acme.update("price", 11)
 	globex.update("price", 22)
@@ -204,6 +221,7 @@ func TestAConflictWaitsForASlowLog(t *testing.T) {
 		for globex.feed() || globex.work() || globex.publish() {
 		}
 		w.now += 1000
+		list(globex)
 		globex.step(event.Woken{NowMillis: globex.clock()})
 	}
 	table.rows["1"] = logged

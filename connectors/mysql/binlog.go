@@ -184,6 +184,9 @@ func (t *binlogTable) Changes(ctx context.Context, q connectors.Query) (connecto
 	return page, t.Fail("list changes of", t.SaveKey(ctx))
 }
 
+// Behind reports whether the log had further entries when the last call of Changes ended.
+func (t *binlogTable) Behind() bool { return t.following.Load().Behind() }
+
 // Idle is like Changes for a table to which nothing has happened until age ago. It does no I/O, and returns nil if it cannot tell.
 func (t *binlogTable) Idle(c connectors.Cursor) (next connectors.Cursor, age time.Duration) {
 	t.mu.Lock()

@@ -151,6 +151,9 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 	return page, nil
 }
 
+// Behind reports whether the log had further entries when the last call of Changes ended.
+func (t *logicalTable) Behind() bool { return t.following.Load().Behind() }
+
 // Idle is like Changes for a table to which nothing has happened until age ago. It does no I/O, and returns nil if it cannot tell.
 func (t *logicalTable) Idle(c connectors.Cursor) (next connectors.Cursor, age time.Duration) {
 	t.mu.Lock()

@@ -56,6 +56,8 @@ type Listed struct {
 	Next      connectors.Cursor
 	// More is true if another page is available now, so the listing is incomplete.
 	More bool
+	// Behind is true if a database's log has entries that the server has not sent yet, even if More is false.
+	Behind bool
 	// Elapsed is the duration of the call. Records that changed during it may be missing.
 	Elapsed time.Duration
 	// Rescan is true for the first page after the cursor has expired. Deletions in the gap were missed, so a sweep starts.

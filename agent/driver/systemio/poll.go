@@ -319,7 +319,8 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	if err != nil {
 		return err
 	}
-	base := event.Listed{Rescan: p.rescan, Since: q.Since}
+	log, hasLog := l.config.Connector.(changeLog)
+	base := event.Listed{Rescan: p.rescan, Since: q.Since, Behind: hasLog && log.Behind()}
 	if len(cursor) > 0 && l.config.Past != nil {
 		if restarted, err := l.restartIfSetBack(ctx, q, &page, &base); err != nil {
 			return err

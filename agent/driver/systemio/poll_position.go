@@ -38,6 +38,9 @@ type changeLog interface {
 	Unchanged(ctx context.Context, since connectors.Cursor, rows []connectors.Item) ([]bool, error)
 	// Idle is like Changes for a table to which nothing has happened until age ago. It does no I/O, and returns nil if it cannot tell.
 	Idle(cursor connectors.Cursor) (next connectors.Cursor, age time.Duration)
+	// Behind reports whether the log had further entries when the last call of Changes ended. The server may be slow to send them,
+	// so that the page announces no more.
+	Behind() bool
 }
 
 // positions is the state of a poller's work on the position.

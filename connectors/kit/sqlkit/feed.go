@@ -318,6 +318,7 @@ type Subscription[P LogPosition[P], T, C any] struct {
 	err     error
 	state   string // the last result of Log.Check
 	altered bool   // state has changed since the last call of TakeAltered
+	behind  bool   // see Behind
 }
 
 // end stops adding changes to s. The caller holds mu.
@@ -405,7 +406,18 @@ func (s *Subscription[P, T, C]) Next(ctx context.Context, target P, limit int) (
 	if !more && s.stream != nil && !s.stream.sent.Before(next) {
 		next = s.stream.sent
 	}
-	return changes, next, more || next.Before(target) && s.start.Before(next), nil
+	s.behind = next.Before(target)
+	return changes, next, more || s.behind && s.start.Before(next), nil
+}
+
+// Behind reports whether the last call of Next has ended before its target, because the server was slow to send its log. s may be nil.
+func (s *Subscription[P, T, C]) Behind() bool {
+	if s == nil {
+		return false
+	}
+	s.feed.mu.Lock()
+	defer s.feed.mu.Unlock()
+	return s.behind
 }
 
 // After returns the read-only changes that follow the position p, and consumes none. It first waits briefly for the log up to target.
