@@ -130,7 +130,7 @@ func (v *inboxView) summarizeConflicts(e *inboxEntry) (err error) {
 // absorbConflictHolds reports whether held has the holds that wait for the decision of a conflict. The item of that
 // conflict then stands for them.
 func absorbConflictHolds(conflicts []*inboxEntry, held *inboxEntry) bool {
-	if held.Code != model.CodeConflictAsk && held.Code != model.CodeConflictMerge {
+	if !isConflictHold(held) {
 		return false
 	}
 	e := lists.Find(conflicts, func(e *inboxEntry) bool {
@@ -140,6 +140,10 @@ func absorbConflictHolds(conflicts []*inboxEntry, held *inboxEntry) bool {
 		e.aliases, e.Code, e.Severity = append(e.aliases, held.Id), held.Code, max(e.Severity, held.Severity)
 	}
 	return e != nil
+}
+
+func isConflictHold(held *inboxEntry) bool {
+	return held.Code == model.CodeConflictAsk || held.Code == model.CodeConflictMerge
 }
 
 // loadConflict returns nil if the conflict record is malformed.

@@ -80,6 +80,10 @@ func (r *resolution) run(ctx context.Context) error {
 	switch {
 	case kind == adminv1.InboxItem_KIND_CONFLICT && (action == admin.Keep || action == admin.Restore):
 		return r.decideConflicts(ctx)
+	case hasHolds && action == admin.Keep && isConflictHold(r.item):
+		// The hold has outlasted its conflict. To skip the edit that has lost is to keep the current value.
+		r.req.Action = admin.Skip
+		return r.resolveHolds(ctx)
 	case r.answersMigration():
 		return r.answerMigration(ctx)
 	case hasHolds && (action == admin.Link || action == admin.Merge || action == admin.Replace):
