@@ -131,7 +131,7 @@ func (p *planner) planNumbers(tx store.Tx, it item, sh *shadow.Record, others []
 	t.early = !sh.IsFollower() && p.waited(it) < partnerWait && slices.ContainsFunc(p.config.Pact.Members, func(site crdt.Site) bool {
 		return site != p.config.Site && !slices.ContainsFunc(numbered, func(c reports.Counterpart) bool { return c.Site == site })
 	})
-	if sh.IsFollower() && p.waited(it) < partnerWait { // the answer to its /link has the same words, and must come first
+	if !t.early && p.waited(it) < partnerWait { // the answer to a /link has the same words, and must come first
 		command, err := p.planCommand(tx, item{key: sh.Key})
 		if err != nil {
 			return nil, err
