@@ -75,6 +75,8 @@ type DraftOptions struct {
 	WithFile bool
 	// ScopeFlag precedes KEY=VALUE in advice about a file's scope. The default is "--scope ".
 	ScopeFlag string
+	// InForm means that the user fills in a form, so that the advice has no flags.
+	InForm bool
 	// Replaces is an unfinished setup whose bindings are about to be removed, or "".
 	Replaces crdt.Pact
 	// Prepare means that the database is only prepared or followed, so the listed tables need not exist.

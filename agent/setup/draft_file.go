@@ -31,7 +31,12 @@ var columnTypes = map[pact.FieldType]string{
 	pact.TypeBool: "bool", pact.TypeDate: "date", pact.TypeDateTime: "datetime",
 }
 
-func (opts DraftOptions) scopeFlag() string { return cmp.Or(opts.ScopeFlag, "--scope ") }
+func (opts DraftOptions) scopeFlag() string {
+	if opts.InForm {
+		return ""
+	}
+	return cmp.Or(opts.ScopeFlag, "--scope ")
+}
 
 func (d *Source) isFile() bool {
 	_, ok := d.Object.(scopeProposer)

@@ -77,6 +77,7 @@ func (c *proposal) readSides(ctx context.Context) error {
 		} else {
 			c.offerScopes(ctx, one, rejected)
 		}
+		one.opts.InForm = adminrpc.CallerFrom(ctx).Via != adminrpc.ViaSocket
 		if len(c.req.Sides) == 2 { // as with "entente sync create"
 			one.opts.ScopeFlag = "--set " + requested.Connection + ".scope."
 		}

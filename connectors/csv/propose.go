@@ -25,8 +25,7 @@ var (
 	// commaPlaces matches a decimal comma and its places.
 	commaPlaces = regexp.MustCompile(`,\d+`)
 	// scientific matches a number with an exponent, but no code such as 12E3.
-	scientific  = regexp.MustCompile(`[.,]\d+[eE][+-]`)
-	needsQuotes = regexp.MustCompile(`[^\w./=,-]`)
+	scientific = regexp.MustCompile(`[.,]\d+[eE][+-]`)
 )
 
 // ProposeScope inspects the file, and returns the keys that its scope lacks, as they are written in a binding:
@@ -34,7 +33,8 @@ var (
 // for the user: the type of each column, and what the file leaves open. Like ReadHeader, it neither waits nor stores anything.
 //
 // types has the type that a pact needs for a column, without a format, and key has the columns of the pact's key.
-// Both may be nil. flag precedes KEY=VALUE in the notes, such as "--scope ". It is a connectors.BadSetting if no column can be the key.
+// Both may be nil. flag precedes KEY=VALUE in the notes, such as "--scope ". It is empty if the user fills in a form instead. The error
+// is a connectors.BadSetting if no column can be the key.
 func (t *table) ProposeScope(ctx context.Context, types map[string]string, key []string, flag string) (
 	scope map[string]string, schema connectors.Schema, notes []string, err error,
 ) {
@@ -69,7 +69,7 @@ func (t *table) ProposeScope(ctx context.Context, types map[string]string, key [
 		}
 	}
 	if t.TimeZone == "" && slices.ContainsFunc(slices.Collect(maps.Values(p.scope)), func(s string) bool { return strings.HasPrefix(s, "datetime ") }) {
-		p.note("times without an offset count as UTC; if they are local, name their zone, as in %s", p.setting("time_zone", "Europe/Berlin"))
+		p.note("times without an offset count as UTC; if they are local, name their zone%s", p.example("time_zone", "Europe/Berlin"))
 	}
 	f, err := parseScope(t.env.Name, completed)
 	if err != nil {
@@ -86,18 +86,8 @@ func (p *proposal) describeColumns(f *format) string {
 		}
 		return fmt.Sprintf("%q: %s", name, f.codec(name).name)
 	})
-	return fmt.Sprintf("the columns of %s are read as %s. A cell that does not fit waits in the inbox; to choose another type, add %s",
-		f.File, strings.Join(columns, "; "), p.setting("types/COLUMN", "text"))
-}
-
-// setting returns the arguments that set a key of the scope.
-func (p *proposal) setting(key, text string) string {
-	flag, prefix, _ := strings.Cut(p.flag, " ")
-	argument := prefix + key + "=" + text
-	if needsQuotes.MatchString(argument) {
-		argument = "'" + strings.ReplaceAll(argument, "'", `'\''`) + "'"
-	}
-	return flag + " " + argument
+	return fmt.Sprintf("the columns of %s are read as %s. A cell that does not fit waits in the inbox; to choose another type, %s",
+		f.File, strings.Join(columns, "; "), p.advice("types/COLUMN", "text"))
 }
 
 // proposal collects the result of ProposeScope.
@@ -208,14 +198,14 @@ func (p *proposal) proposeDialect(given Scope) {
 	if name := delimiterName(p.sheet.Delimiter); given.Delimiter == "" {
 		p.scope["delimiter"] = name
 		if p.sheet.Rival != "" {
-			p.note("the delimiter may be %q instead of %q; if so, add %s", delimiterName(p.sheet.Rival), name, p.setting("delimiter", delimiterName(p.sheet.Rival)))
+			p.note("the delimiter may be %q instead of %q; if so, %s", delimiterName(p.sheet.Rival), name, p.advice("delimiter", delimiterName(p.sheet.Rival)))
 		}
 	}
 	if charset := p.sheet.Charset; given.Encoding == "" {
 		p.scope["encoding"] = charset.Name()
 		if !charset.IsUnicode() {
 			p.note("the file is not in Unicode, and is read as %s (Western European); if its letters are others, "+
-				"add their encoding, as in %s", charset.Name(), p.setting("encoding", "windows-1250"))
+				"add their encoding%s", charset.Name(), p.example("encoding", "windows-1250"))
 		}
 	}
 }
@@ -234,13 +224,13 @@ func (p *proposal) proposeKey(system string, wanted []string, generated bool) (k
 	case len(named) > 0:
 		key = named[:1]
 		if len(named) > 1 {
-			p.note("the key is %q, but %q may identify a row too; to choose, add %s", named[0], named[1:], p.setting("key", "COLUMN"))
+			p.note("the key is %q, but %q may identify a row too; to choose, %s", named[0], named[1:], p.advice("key", "COLUMN"))
 		}
 	case len(unique) > 0 && (unique[0] == p.names[0] || len(unique) == 1):
 		key = unique[:1]
-		p.note("the key is %q, only because its values are unique now; if they can change or repeat, add %s", key[0], p.setting("key", "COLUMN"))
+		p.note("the key is %q, only because its values are unique now; if they can change or repeat, %s", key[0], p.advice("key", "COLUMN"))
 	default:
-		return nil, connectors.BadSetting(system, "scope.key", "no column clearly identifies a row; choose one or several of %.60q, as in %s", p.names, p.setting("key", "A,B"))
+		return nil, connectors.BadSetting(system, "scope.key", "no column clearly identifies a row; choose one or several of %.60q%s", p.names, p.example("key", "A,B"))
 	}
 	p.scope["key"] = strings.Join(key, ",")
 	return key, nil
@@ -340,14 +330,14 @@ func (p *proposal) numberType(name, wanted string, american, european bool) stri
 		return ""
 	case slices.Contains(p.lists, name):
 		p.note("column %q stays text, because its commas may separate the values of a list; "+
-			"if they are decimal commas, add %s", name, p.setting("types/"+name, "decimal 0,"))
+			"if they are decimal commas, %s", name, p.advice("types/"+name, "decimal 0,"))
 		return ""
 	case american != european:
 	case p.numbers.known:
 		european = p.numbers.european
 	case marked:
 		p.note("column %q stays text, because its numbers may have a decimal point or a decimal comma; "+
-			"add %s or %s", name, p.setting("types/"+name, "decimal 0."), p.setting("types/"+name, "decimal 0,"))
+			"%s", name, p.advice("types/"+name, "decimal 0.", "decimal 0,"))
 		return ""
 	default:
 		european = p.sheet.Delimiter == ";" // only for what the agent writes
@@ -371,7 +361,7 @@ func (p *proposal) numberType(name, wanted string, american, european bool) stri
 	}
 	spec := "decimal " + prefix + "0" + point + strings.Repeat("0", max(places, 0)) + suffix
 	if wanted == "" && !isAmount && hasMeaningfulZeros(lists.SortedKeys(fractions)) {
-		p.note("column %q stays text, because its last zeros may count, as in the versions 1.1 and 1.10; if it has numbers, add %s", name, p.setting("types/"+name, spec))
+		p.note("column %q stays text, because its last zeros may count, as in the versions 1.1 and 1.10; if it has numbers, %s", name, p.advice("types/"+name, spec))
 		return ""
 	}
 	return spec
@@ -447,13 +437,13 @@ func (p *proposal) dateType(name, wanted string, american, european bool) string
 	case !european || p.dates.known:
 		spec = monthFirst
 	default:
-		p.note("column %q stays text, because the day or the month may come first; add %s or %s", name, p.setting("types/"+name, dayFirst), p.setting("types/"+name, monthFirst))
+		p.note("column %q stays text, because the day or the month may come first; %s", name, p.advice("types/"+name, dayFirst, monthFirst))
 		return ""
 	}
 	switch {
 	case !slices.ContainsFunc(moments, func(m *reformat.Moment) bool { return !m.HasCentury() }):
 	case wanted == "":
-		p.note("column %q stays text, because its years have two digits; to read them as 1950 to 2049, add %s", name, p.setting("types/"+name, spec))
+		p.note("column %q stays text, because its years have two digits; to read them as 1950 to 2049, %s", name, p.advice("types/"+name, spec))
 		return ""
 	default:
 		p.note("the years in column %q have two digits, and are read as 1950 to 2049", name)

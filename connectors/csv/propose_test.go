@@ -78,6 +78,10 @@ func TestProposeScope(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			scope, _, notes, err := newFixture(t, csv.Scope{}, c.content).object.(proposer).ProposeScope(t.Context(), c.types, nil, "--set csv.scope.")
 			check(t, err)
+			_, _, inForm, err := newFixture(t, csv.Scope{}, c.content).object.(proposer).ProposeScope(t.Context(), c.types, nil, "")
+			if check(t, err); len(inForm) != len(notes) || strings.Contains(fmt.Sprint(inForm), "=") {
+				t.Errorf("the notes for a form are %q", inForm)
+			}
 			notes = notes[1:] // the first has all columns
 			if got := fmt.Sprint(scope); got != "map["+c.scope+"]" {
 				t.Errorf("proposed %s, want %s", got, c.scope)
