@@ -70,14 +70,39 @@ func TestCommentArrivesWithItsFiles(t *testing.T) {
 	acme.wantWrites(connectors.WriteAddEntry, 0)
 }
 
-func TestFileIsNoMoreVisibleThanItsComment(t *testing.T) {
-	t.Parallel()
+// withoutInternalFiles returns the capabilities of a help desk in which received comments are internal, and files cannot be.
+func withoutInternalFiles() connectors.Capabilities {
 	caps := memory.All()
-	caps.Audience = connectors.AudienceCustomer // so received comments are internal
+	caps.Audience = connectors.AudienceCustomer
 	caps.EditCollections(func(name connectors.Collection, c *connectors.CollectionCapabilities) bool {
 		c.Internal = name == connectors.Comments
 		return true
 	})
+	return caps
+}
+
+func TestFileWithoutACommentArrivesOnlyWithItsTicket(t *testing.T) {
+	t.Parallel()
+	const rules = "title: title, comments: comments, attachments: attachments"
+	w, acme, globex := newYAMLWorld(t, 1, withoutInternalFiles(), "comments: {type: collection<comment>}, attachments: {type: collection<attachment>}", rules, rules)
+	a := acme.sys.Create("jane", textFields("title", "printer"), time.Time{})
+	attach := func(name string) {
+		_, err := acme.sys.AddAttachment("jane", a, name, []byte(name), false, time.Time{})
+		w.must(err)
+		w.runUntilIdle()
+	}
+	attach("photo")
+	w.now += time.Minute.Milliseconds()
+	attach("debug")
+	globex.wantThread(globex.sys.Keys()[0], "alone photo")
+	if h := globex.holds()[""]; h.Code != model.CodeFileOfInternal || !h.IsIntended() {
+		t.Errorf("got the hold %+v", h)
+	}
+}
+
+func TestFileIsNoMoreVisibleThanItsComment(t *testing.T) {
+	t.Parallel()
+	caps := withoutInternalFiles()
 	for options, want := range map[string][]string{"": {"log"}, ", receive_as: public": {"log", "alone debug"}} {
 		w, acme, globex, a, b := newFileWorld(t, caps, options)
 		globex.show("dev", b, "log", globex.drop(b, "debug"))

@@ -99,7 +99,7 @@ func reconcileEntry(p *Planner, rule model.CollectionRule, e *entry, copies []lo
 		return false
 	}
 	input := entryInputOf(rule, e.toWrite(p, rule, e.internal()))
-	input.Internal = input.Internal || capabilitiesOf(p, rule.Collection()).Internal && hasInternalComment(p, e)
+	input.Internal = input.Internal || capabilitiesOf(p, rule.Collection()).Internal && !e.comment.IsZero() && hasInternalComment(p, e)
 	return copyEntry(p, rule, e, connectors.WriteAddEntry, input)
 }
 

@@ -2,10 +2,13 @@ package entries
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -22,22 +25,44 @@ func isCommentOf(p *Planner, comment, file *entry) bool {
 }
 
 // hasInternalComment reports whether e is a file whose comment is internal in this system. That comment may not have arrived yet.
+// A file that was added to the record without a comment counts as a comment of its own.
 func hasInternalComment(p *Planner, e *entry) bool {
 	rule := RuleOf(p.Sys.Binding, connectors.Comments)
-	if rule == nil || e.comment.IsZero() {
+	if rule == nil {
 		return false
 	}
-	if rule.Receives() && rule.Hides() {
+	hidesAll := rule.Receives() && rule.Hides()
+	if e.comment.IsZero() {
+		return hidesAll && !isPartOfRecord(p, e)
+	}
+	return hidesAll || slices.ContainsFunc(loadEntries(p, rule), func(comment entry) bool { return isCommentOf(p, &comment, e) && comment.internal() })
+}
+
+// isPartOfRecord reports whether a file is as visible as the record's fields: it was submitted together with the record, a received
+// text such as the description shows it, or it has the whole of such a text.
+func isPartOfRecord(p *Planner, file *entry) bool {
+	if created := p.Desired(p.Key(crdt.FieldLifecycle)).Op.Stamp; file.atMillis <= created.Millis()+sameRequest.Milliseconds() {
 		return true
 	}
-	return slices.ContainsFunc(loadEntries(p, rule), func(comment entry) bool { return isCommentOf(p, &comment, e) && comment.internal() })
+	images, _ := RuleOf(p.Sys.Binding, connectors.Comments).(model.ImageRule)
+	return slices.ContainsFunc(p.Sys.Binding.Fields(), func(f crdt.Field) bool {
+		field, known := p.Pact.Field(f)
+		if !known || !p.Sys.Binding.Receives(f) || field.Visibility == pact.VisibilityInternal {
+			return false
+		}
+		r := p.Desired(p.Key(f))
+		text, _ := p.Readable(&r)
+		isShown := field.Type == pact.TypeRichText && images != nil && slices.Contains(images.ImageNames(text.AsText()), file.name())
+		return isShown || strings.HasPrefix(file.name(), namePrefix(fieldSource(f)))
+	})
 }
 
 // isMoreVisibleThanComment reports whether e is a file that more people could see here than its comment, because the system has no internal
 // files. Such a file stays behind, unless the user has chosen to receive files in public.
 func isMoreVisibleThanComment(p *Planner, e *entry) bool {
 	rule, ok := RuleOf(p.Sys.Binding, connectors.Attachments).(model.FileRule)
-	return ok && !rule.ReceivesInPublic() && !capabilitiesOf(p, connectors.Attachments).Internal && hasInternalComment(p, e)
+	isFile := ok && e.name() != ""
+	return isFile && !rule.ReceivesInPublic() && !capabilitiesOf(p, connectors.Attachments).Internal && hasInternalComment(p, e)
 }
 
 // unwrittenFiles returns the files of a comment that the system still lacks. A file belongs to the comment if it was sent with
