@@ -146,6 +146,18 @@ func TestConditionFollowsARenamedGroup(t *testing.T) {
 		if got, want := binding.IDsOfMatch(b, after), binding.IDsOfMatch(b, before); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: the ids to keep are %v after the rename, want %v", match, got, want)
 		}
+
+		// A new group takes the former name, and is later renamed too. Each schema is that of a new start.
+		for _, ids := range []map[string]string{{"DB": "1", "Network": "2", "Database": "3"}, {"DB": "1", "Network": "2", "Data": "3"}} {
+			stored := binding.IDsOfMatch(b, after)
+			after = schemaWith(ids)
+			stored.AddTo(&after)
+			for group := range ids {
+				if got, p := b.ForSystem(after, connectors.Capabilities{}).InScope(recordOf(group)); got != (selects == (group != "Network")) || p != nil {
+					t.Errorf("%s: got %t and %v for %s among %v", match, got, p, group, ids)
+				}
+			}
+		}
 	}
 }
 

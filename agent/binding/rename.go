@@ -119,6 +119,11 @@ func KeepFormerNames(schema *connectors.Schema, old connectors.Schema) {
 		if before, _ := old.Field(f.Name); len(f.ValueIDs) > 0 && len(before.ValueIDs) > 0 {
 			schema.Fields[i].ValueIDs = maps.Clone(before.ValueIDs)
 			maps.Copy(schema.Fields[i].ValueIDs, f.ValueIDs)
+			for name, id := range before.ValueIDs {
+				if now := f.ValueIDs[name]; now != "" && now != id {
+					schema.Fields[i].ValueIDs[displacedKey(name, id)] = id
+				}
+			}
 		}
 	}
 }

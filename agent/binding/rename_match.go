@@ -2,6 +2,7 @@ package binding
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
@@ -14,7 +15,26 @@ import (
 // match still has the former name, so it sees each record with that name.
 
 // NameIDs has the system's IDs of some names, by local field and then by name.
+//
+// A new value may take the name of a renamed value. The match then means both, so that neither changes sides. The renamed value's
+// ID has the key that displacedKey returns, here and in a schema's ValueIDs.
 type NameIDs map[string]map[string]string
+
+// displacedMark separates the parts of a displacedKey.
+const displacedMark = ", formerly with the id "
+
+func displacedKey(name, id string) string { return name + displacedMark + id }
+
+// nameOfKey returns the name that a key of [NameIDs] stands for.
+func nameOfKey(key string) string {
+	name, _, _ := strings.Cut(key, displacedMark)
+	return name
+}
+
+// keysOfNames returns the keys of ids that stand for one of names.
+func keysOfNames(ids map[string]string, names []string) []string {
+	return lists.Filter(lists.SortedKeys(ids), func(key string) bool { return ids[key] != "" && slices.Contains(names, nameOfKey(key)) })
+}
 
 // IDsOfMatch returns the IDs of the names that the match of b compares with. A later schema that has been given these IDs with
 // [NameIDs.AddTo] lets the match follow a rename.
@@ -25,11 +45,11 @@ func IDsOfMatch(b *Binding, schema connectors.Schema) NameIDs {
 		if _, isField := schema.Field(field); !isField {
 			field, _, _ = strings.Cut(field, ".")
 		}
-		for _, name := range lists.Filter(t.Literals, func(name string) bool { return ids[name] != "" }) {
+		for _, key := range keysOfNames(ids, t.Literals) {
 			if all[field] == nil {
 				all[field] = map[string]string{}
 			}
-			all[field][name] = ids[name]
+			all[field][key] = ids[key]
 		}
 	}
 	return all
@@ -52,11 +72,11 @@ func findMatchRenames(b *Binding, schema connectors.Schema) map[string]mapping.R
 		f := fieldOrPath(schema, t.Field)
 		renames := mapping.FindRenames(f.ValueIDs, &f)
 		maps.Copy(renames, b.renames[t.Field])
-		for _, name := range lists.Filter(t.Literals, func(name string) bool { return renames[name] != "" }) {
+		for _, key := range keysOfNames(renames, t.Literals) {
 			if all[t.Field] == nil {
 				all[t.Field] = mapping.Renames{}
 			}
-			all[t.Field][name] = renames[name]
+			all[t.Field][key] = renames[key]
 		}
 	}
 	return all
@@ -71,7 +91,7 @@ func withNamesOfMatch(b *Binding, local map[string]value.Value) map[string]value
 	for field, renames := range b.matchRenames {
 		back := mapping.Renames{}
 		for _, former := range lists.SortedKeys(renames) {
-			back[renames[former]] = former
+			back[renames[former]] = nameOfKey(former)
 		}
 		if v, ok := local[field]; v.Kind() == value.KindList {
 			out[field] = connectors.SetOf(lists.Map(connectors.Elements(v), back.Name))

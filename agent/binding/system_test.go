@@ -144,8 +144,8 @@ func TestDateIsTakenInTheZoneOfTheSystem(t *testing.T) {
 		{"x", "US/Pacific", "2026-03-03T07:59:59Z", "2026-03-02T20:00:00Z"},
 		{"x", "Pacific/Auckland", "2026-03-01T11:00:00Z", "2026-03-01T23:00:00Z"},
 		{"{field: x, time_zone: UTC}", "Asia/Tokyo", "2026-03-02T23:00:00Z", "2026-03-02T12:00:00Z"},
-		{"x", "", "2026-03-02T00:00:00Z", "2026-03-02T12:00:00Z"},
-		{"x", "Osaka", "2026-03-02T12:00:00Z", "2026-03-02T12:00:00Z"},
+		{"x", "", "2026-03-02T00:00:00Z", "2026-03-02T10:10:00Z"},
+		{"x", "Osaka", "2026-03-02T10:10:00Z", "2026-03-02T10:10:00Z"},
 	} {
 		x := connectors.FieldSchema{Name: "x", Kind: connectors.FieldTime}
 		before := bindField(t, "due: "+c.rule, x)
@@ -169,6 +169,14 @@ func TestDateWaitsForAnUnknownZone(t *testing.T) {
 	midnightInBerlin := time.Date(2026, 3, 2, 0, 0, 0, 0, time.FixedZone("", 3600))
 	if got, p := b.Get("due", shadow.TupleFrom(recordWith(value.Time(midnightInBerlin)))); p == nil || p.Code != mapping.CodeTimeZone {
 		t.Errorf("a time: got %v, %v", got, p)
+	}
+	midnightInFiji := time.Date(2026, 3, 2, 0, 0, 0, 0, time.FixedZone("", 12*3600))
+	if got, p := b.Get("due", shadow.TupleFrom(recordWith(value.Time(midnightInFiji)))); p == nil || p.Code != mapping.CodeTimeZone {
+		t.Errorf("noon in UTC: got %v, %v", got, p)
+	}
+	written, _ := b.Put("due", value.Date(midnightInBerlin), nil)
+	if got, p := b.Get("due", written); p != nil || !got.Equal(value.Date(midnightInBerlin)) {
+		t.Errorf("a date that was written: got %v, %v", got, p)
 	}
 	wall := literal.WallTime(midnightInBerlin, midnightInBerlin.Location())
 	if got, p := b.Get("due", shadow.TupleFrom(recordWith(wall))); p != nil || !got.Equal(value.Date(midnightInBerlin)) {

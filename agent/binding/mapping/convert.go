@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -176,9 +177,13 @@ func SameLocal(a, b value.Value) bool {
 	return xOK && yOK && x.Equal(y)
 }
 
+// zonelessTime is the time of day, in UTC, that stands for a date in a system whose zone is unknown. It is on the same day in the
+// zones from -10:00 to +13:45. Unlike noon, it is midnight in no zone, so no date that a user picks can be mistaken for it.
+const zonelessTime = 10*time.Hour + 10*time.Minute
+
 // dateOf converts a local time to the pact's date. It returns other values unchanged.
 //
-// Without a zone, only two times of day name their date: midnight in UTC, which is how programs store a date, and noon in UTC,
+// Without a zone, only two times of day name their date: midnight in UTC, which is how programs store a date, and zonelessTime,
 // which localForm writes. Any other time is a problem, because a user in Berlin who picks March 2 stores March 1 at 23:00.
 func (r *Rule) dateOf(v value.Value) (value.Value, *model.Problem) {
 	t, isWall, isTime := literal.TimeOf(v)
@@ -187,7 +192,7 @@ func (r *Rule) dateOf(v value.Value) (value.Value, *model.Problem) {
 		return v, nil
 	case isWall && !r.ExplicitZone:
 		return value.Date(t), nil
-	case r.lacksZone && !t.Truncate(12*time.Hour).Equal(t):
+	case r.lacksZone && !slices.Contains([]time.Duration{0, zonelessTime}, t.Sub(t.Truncate(24*time.Hour))):
 		return value.Null(), &model.Problem{
 			Code: CodeTimeZone, Message: "the system stores this date as a time, and reports no time zone; enter your users' zone as time_zone in the field's rule",
 		}
@@ -208,6 +213,9 @@ func (r *Rule) localForm(v value.Value) value.Value {
 		return v
 	}
 	year, month, day := v.AsTime().Date()
+	if r.lacksZone {
+		return value.Time(time.Date(year, month, day, 0, 0, 0, 0, time.UTC).Add(zonelessTime))
+	}
 	return value.Time(time.Date(year, month, day, 12, 0, 0, 0, cmp.Or(r.systemZone, r.Zone)))
 }
 
