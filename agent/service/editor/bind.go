@@ -57,12 +57,33 @@ func (d *draft) chooseLocal(f *pact.Field, local string) error {
 	return nil
 }
 
+// removeTestsOf removes the test cases that name a field of the pact, because they need its rule. A list on one line stays as it is.
+func (d *draft) removeTestsOf(field string) {
+	const itemStart = "\n- "
+	cases, texts := d.node("tests").Items(), strings.Split(bindingfile.Value(d.Text, "tests"), itemStart)[1:]
+	if len(cases) != len(texts) {
+		return
+	}
+	var kept []string
+	for i, c := range cases {
+		parts := []yamlfile.Node{c.Child("receive"), c.Child("expect", "sent"), c.Child("expect", "steps")}
+		isNamed := slices.ContainsFunc(parts, func(n yamlfile.Node) bool { return n.Child(field).Shape() != yamlfile.Absent })
+		if !isNamed && c.Child("entry", "collection").AsText() != field {
+			kept = append(kept, itemStart+texts[i])
+		}
+	}
+	if len(kept) < len(cases) {
+		d.set(strings.Join(kept, ""), "tests")
+	}
+}
+
 // bind sets the local field of f's rule. The rule gets a new value table, and keeps its other keys.
 func (d *draft) bind(f *pact.Field, local string) error {
 	field := string(f.Name)
 	switch {
 	case local == "":
 		d.set("", "fields", field)
+		d.removeTestsOf(field)
 		return nil
 	case slices.Contains(d.locals(field), local):
 		return nil

@@ -54,6 +54,20 @@ func TestADirectionDropsAndRestoresTheKeysThatItExcludes(t *testing.T) {
 	}
 }
 
+func TestARemovedFieldTakesItsTestCasesAlong(t *testing.T) {
+	const (
+		rule   = "  status: {field: state, map: {open: Open, closed: Closed}}\n"
+		closed = "  - name: closed\n    local: {state: Closed}\n    expect: {sent: {status: closed}}\n"
+		title  = "  - name: title\n    receive: {title: Hello}\n    expect: {writes: {title: Hello}}\n"
+	)
+	for tests, want := range map[string]string{"tests:\n" + closed + title: "tests:\n" + title, "tests:\n" + closed: ""} {
+		resp := newFixture(t).edit(new(document+rule+tests), &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_LOCAL_FIELD, Field: "status"})
+		if resp.Source != document+want || len(resp.Errors) > 0 {
+			t.Errorf("got %v\n%s", resp.Errors, resp.Source)
+		}
+	}
+}
+
 func TestRoutesAndNotesSurviveARoundTrip(t *testing.T) {
 	f := newFixture(t)
 	source := document + `routes:
