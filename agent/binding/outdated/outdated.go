@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -32,7 +33,10 @@ type Correction struct {
 	System string
 	// Fault is what goes wrong without the correction, as a clause, such as "free events block their time".
 	Fault string
-	edit  func(*yamlfile.Editor)
+	// Adds is a field that the sync's first record type lacks, or "". Each system has a local field of that name, and gets a
+	// correction. The field is added like any other, which changes the terms, so Apply leaves the text as it is.
+	Adds crdt.Field
+	edit func(*yamlfile.Editor)
 }
 
 // Apply returns the corrected text of the system's binding.
@@ -58,6 +62,28 @@ func Find(p *pact.Pact, systems []System) (all []Correction) {
 				all = append(all, Correction{System: system.System(), Fault: fault, edit: edit})
 			}
 		}
+	}
+	return append(all, findMissingHold(p, systems)...)
+}
+
+// findMissingHold adds the field on_hold to a sync of orders between stores. A table or a file needs a column, which only its user can
+// choose.
+func findMissingHold(p *pact.Pact, systems []System) (all []Correction) {
+	const field = "on_hold"
+	if _, exists := p.Field(field); exists || builtin.Identify(p) != "order" {
+		return nil
+	}
+	for _, system := range systems {
+		if system.RecordIn(p) != p.Record || system.System() != system.Systems()[0] {
+			continue
+		}
+		s := &subject{System: system, terms: p}
+		if bindingfile.Node(s.readyBody(), "fields", field).AsText() != field {
+			return nil
+		}
+		all = append(all, Correction{
+			System: system.System(), Fault: "the copy of an order is shipped although the order was put on hold", Adds: field, edit: func(*yamlfile.Editor) {},
+		})
 	}
 	return all
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/shopifysim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -66,4 +67,40 @@ func TestOutdatedRulesOfAPaymentSystemAreCorrected(t *testing.T) {
 	s.correct(store.Agent, "acme-shopify-stripe")
 	s.showOffers(store, payments)
 	s.compare(revisions.ReplaceAllString(s.account.String(), "rules OLD -> NEW") + s.showAdministration())
+}
+
+func TestOutdatedSyncOfOrdersGetsItsHolds(t *testing.T) {
+	s := newStory(t, "corrected-shopify-woocommerce.md")
+	store, depot := newSimulatedSite(t, "shopify"), newSimulatedSite(t, "woocommerce")
+	s.begin("Correcting the rules for orders", "Acme set up this sync with an earlier version. Its WooCommerce ships the orders of its Shopify store.")
+	for _, at := range []*site{store, depot} {
+		at.add("catalog.variant", values{"sku": "MUG", "title": "Enamel mug", "price": "14 USD"})
+	}
+	s.startHub("acme", store, depot)
+	store.Agent.Entente("sync", "create", "shopify", "woocommerce", "--kind", "order", "--name", "current")
+	store.Agent.Entente("sync", "edit", "current", "--field", "on_hold", "--remove", "--yes")
+	earlier := filepath.Join(t.TempDir(), "orders.yaml")
+	rig.WriteFile(t, earlier, regexp.MustCompile(`(?m)^ *on_hold:.*\n`).ReplaceAllString(store.Agent.Entente("sync", "export", "current", "--yaml"), ""))
+	store.Agent.Entente("sync", "remove", "current", "--yes")
+	store.Agent.Entente("sync", "create", "shopify", "woocommerce", "--from", earlier, "--name", "orders")
+	order := store.add("order.order", values{"lines": "price=14 USD, quantity=3, sku=MUG", "payment": "paid"})
+	s.settle()
+	s.do("The store puts a paid order on hold.", func() { store.Sim.Edit(func(e simkit.Editor) { e.(*shopifysim.Shop).HoldOrder(order) }) })
+	s.showOrders(depot)
+
+	s.day("After the upgrade")
+	s.correct(store.Agent, "orders")
+	s.showOrders(depot)
+	s.compare(revisions.ReplaceAllString(s.account.String(), "rules OLD -> NEW") + s.showAdministration())
+}
+
+func (s *story) showOrders(at *site) {
+	var orders [][]string
+	at.Sim.Edit(func(e simkit.Editor) {
+		for _, row := range e.Rows("order", "order") {
+			orders = append(orders, []string{simkit.FormatField("total", row.Fields["total"]), e.(*woocommercesim.Store).OrderStatus(row.Key)})
+		}
+	})
+	s.section("What the staff sees in WooCommerce")
+	s.table([]string{"Total", "Status"}, orders)
 }

@@ -37,6 +37,9 @@ func recipientForm(v value.Value) document {
 	return doc
 }
 
+// OrderStatus returns the status of an existing order as the staff sees it, such as "processing".
+func (s *Store) OrderStatus(order connectors.Key) string { return s.lookup(order).text("status") }
+
 // orderRow shows the store's own status, lines, amounts and customer. Only the number and time of a
 // synced order come from its custom field.
 func (s *Store) orderRow(e *entity) values {
