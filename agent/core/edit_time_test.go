@@ -84,6 +84,26 @@ func TestDeleteIsLaterThanTheEditsThatItHasSeen(t *testing.T) {
 	}
 }
 
+func TestDeleteIsLaterThanTheDeltasThatItHasSeen(t *testing.T) {
+	t.Parallel()
+	w, acme, globex := newDatabases(t, 1, "wallet")
+	acme.put("wallet id=1 balance=5")
+	w.settle()
+	w.now += 5000
+	acme.tables["wallet"].deletedAt = time.UnixMilli(acme.clock())
+	w.now += 500
+	r := globex.tables["wallet"].rows["1"]
+	r.Updated = time.UnixMilli(globex.clock())
+	globex.tables["wallet"].store(r, map[string]value.Value{"balance": value.Int(7)})
+	w.settle()
+	acme.wantRows("wallet balance=7 id=1")
+	acme.remove("wallet", "1")
+	w.settle()
+	if globex.wantRows(); len(globex.allHolds()) > 0 {
+		t.Errorf("got the holds %+v", globex.allHolds())
+	}
+}
+
 func TestTheLogDatesEachColumn(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {

@@ -34,6 +34,9 @@ record: order
 primary_key: [id]
 fields: {id: {type: number, required: true}, name: {type: text}}
 related:
+  wallet:
+    primary_key: [id]
+    fields: {id: {type: number, required: true}, balance: {type: counter}}
   line:
     primary_key: [order, id]
     fields: {order: {type: number, to: order, required: true}, id: {type: number, required: true}, name: {type: text}}

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 // This file handles a linked record that another system has deleted. It starts at [Reconcile]. The binding's on_delete, called
@@ -97,7 +98,7 @@ func reasonToHoldDelete(p *entries.Planner, life *crdt.Register, l *crdt.Lifecyc
 	if slices.ContainsFunc(syncHolds(p.Planner), func(h *model.Hold) bool { return h.Outgoing }) {
 		return ", but an edit made here is still waiting"
 	}
-	if p.Sys.OnDelete.Delete && changedSinceDelete(p.Planner, life) {
+	if p.Sys.OnDelete.Delete && changedSinceDelete(p.Planner, life, l) {
 		return ", but it was changed here since"
 	}
 	return ""
@@ -156,14 +157,15 @@ func hasLosingLocalEdit(p *plan.Planner, l *crdt.Lifecycle) bool {
 }
 
 // changedSinceDelete reports whether somebody other than the agent has changed the local record after the remote delete.
-func changedSinceDelete(p *plan.Planner, life *crdt.Register) bool {
+func changedSinceDelete(p *plan.Planner, life *crdt.Register, l *crdt.Lifecycle) bool {
 	own := int64(0)
 	for _, f := range p.Shadow.Fields.All() {
 		own = max(own, f.WroteMillis)
 	}
-	// The delete's author has seen the present values, so the delete is later than they are, even if its time is rounded down.
+	// The delete's author has seen the present values, so the delete is later than they are, even if its time is rounded down. The
+	// deltas of a counter are in registers of their own, which the delete lists.
 	stamp := life.Op.Stamp
-	for _, f := range p.Sys.Binding.Fields() {
+	for _, f := range append(lists.SortedKeys(l.Seen), p.Sys.Binding.Fields()...) {
 		stamp = max(stamp, p.Desired(p.Key(f)).Op.Stamp)
 	}
 	return ChangedSince(p, own, stamp)
