@@ -172,6 +172,10 @@ func TestRequest08EpicsAndSubtasks(t *testing.T) {
 func TestRequest04ReporterDueDateAndResolution(t *testing.T) {
 	forPairs(t, func(s *setup) {
 		s.extras = "reporter,due_date,resolution"
+		administer(s.acme, func(snow *servicenowsim.Instance) error {
+			_, err := snow.Insert("sys_properties", fields{"name": "glide.sys.default.tz", "value": "Europe/Berlin"})
+			return err
+		})
 		s.start()
 		key, copied := s.share("Printer jams")
 		due := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)

@@ -75,12 +75,24 @@ func TestRequest01ShareByGroup(t *testing.T) {
 			return snow.Update("sys_user_group", database, fields{"name": "Data Platform"})
 		})
 		s.acme.create(fields{"title": "New secret", "group": "Data Platform"})
-		s.acme.awaitHold("no group is named")
-		s.settle()
+		s.acme.create(fields{"title": "New cable", "group": "Network"})
+		s.globex.await("New cable")
+		s.finish()
 		s.globex.wantNone("secret")
-		if out, err := rig.Try(s, s.acme.Agent.Dir, binary, "doctor"); err == nil || !strings.Contains(out, `no group is named "Database"`) {
-			s.Errorf("doctor does not report the old name: %v\n%s", err, out)
-		}
+
+		// A new group takes the former name. The unknown group of a ticket makes the agent read the groups again.
+		administer(s.acme, func(snow *servicenowsim.Instance) error {
+			_, database := snow.Insert("sys_user_group", fields{"name": "Database"})
+			_, storage := snow.Insert("sys_user_group", fields{"name": "Storage"})
+			return errors.Join(database, storage)
+		})
+		s.acme.create(fields{"title": "Disk full", "group": "Storage"})
+		s.globex.await("Disk full")
+		s.acme.create(fields{"title": "Third secret", "group": "Data Platform"})
+		s.acme.create(fields{"title": "Fourth secret", "group": "Database"})
+		s.finish()
+		s.globex.wantNone("secret")
+		s.acme.Agent.Entente("doctor")
 	}, "servicenow-jira")
 }
 
