@@ -58,7 +58,7 @@ func (d *draft) chooseLocal(f *pact.Field, local string) error {
 }
 
 // removeTestsOf removes the test cases that name a field of the pact, because they need its rule. A list on one line stays as it is.
-func (d *draft) removeTestsOf(field string) {
+func removeTestsOf(d *draft, field string) {
 	const itemStart = "\n- "
 	cases, texts := d.node("tests").Items(), strings.Split(bindingfile.Value(d.Text, "tests"), itemStart)[1:]
 	if len(cases) != len(texts) {
@@ -83,7 +83,7 @@ func (d *draft) bind(f *pact.Field, local string) error {
 	switch {
 	case local == "":
 		d.set("", "fields", field)
-		d.removeTestsOf(field)
+		removeTestsOf(d, field)
 		return nil
 	case slices.Contains(d.locals(field), local):
 		return nil
