@@ -115,6 +115,28 @@ func TestTableGoesBackInTime(t *testing.T) {
 	}
 }
 
+// A dump restores one table after another, and the mark may come long before the table.
+func TestChangesWhileADumpIsLoadingAreMissedToo(t *testing.T) {
+	t.Parallel()
+	w, acme, globex := newRestorableDatabases(t, "order id=1 name=a")
+	r := connectors.Rollback{Kept: acme.clock()}
+	w.now += 10_000
+	r.Lost = acme.clock()
+	acme.step(event.Restored{NowMillis: acme.clock(), System: "order", Rollback: r})
+	w.now += 10_000
+	acme.setOrders("x b")
+	w.settle()
+	w.now += 10_000
+	acme.setOrders("a -")
+	acme.step(event.Restored{NowMillis: acme.clock(), System: "order", Rollback: connectors.Rollback{Lost: acme.clock(), Replaced: true}})
+	w.settle()
+	acme.endComparison()
+	globex.wantOrders("x b")
+	acme.step(event.ResolveBrakeCommand{NowMillis: acme.clock(), System: "order", Kind: model.BrakeRestored, Discard: true})
+	w.settle()
+	wantSynced(acme, globex, "order id=1 name=x", "order id=2 name=b")
+}
+
 // Even if the database cannot tell which values are old, a write while the question is open is an edit.
 func TestWriteWhileRestoreIsHeldSurvivesBothAnswers(t *testing.T) {
 	t.Parallel()

@@ -48,8 +48,9 @@ func StartRestoreCheck(t *txn.Txn, system string, r connectors.Rollback) error {
 	}
 	switch old := st.Restore; {
 	case !r.Replaced:
-	case old != nil && !old.Replaced: // the restore of the whole database has reached this table
-		r = connectors.Rollback{Kept: old.KeptMark, FirstLost: old.FirstLostMark, Lost: old.LostMark, Failover: old.Failover}
+	// The restore of the whole database has reached this table. The table has also lost what was synced while the dump was loading.
+	case old != nil && !old.Replaced:
+		r = connectors.Rollback{Kept: old.KeptMark, FirstLost: old.FirstLostMark, Lost: max(old.LostMark, r.Lost), Failover: old.Failover}
 	case !t.Config.GuardsReloads(system), linked == inactive:
 		return nil
 	}

@@ -100,14 +100,15 @@ type Poller struct {
 	recent     recentKeys // for WatchScope
 	keySpaces  keySpaces
 	positions  positions
-	restored   atomic.Bool // a cursor expired with Error.Restored, and WatchDeletes has not looked since
-	replaced   atomic.Bool // likewise, and detectRestore has not looked since
-	unmarked   atomic.Bool // the core has got rows since the last mark
-	rollbackMu sync.Mutex  // held during reportRollback
-	rewritten  atomic.Bool // a cursor expired with a rewrittenError, and WatchDeletes has not looked since
-	relist     atomic.Bool // the table was restored, and Run has not begun to list all rows again
-	relisting  atomic.Bool // Run has begun that listing, and has not reached its end
-	current    atomic.Bool // reads need not wait for the listing; see awaitLog
+	restored   atomic.Bool  // a cursor expired with Error.Restored, and WatchDeletes has not looked since
+	replaced   atomic.Bool  // likewise, and detectRestore has not looked since
+	unmarked   atomic.Bool  // the core has got rows since the last mark
+	rollbackMu sync.RWMutex // held during reportRollback, and for reading during any other search for a rollback
+	rollbacks  atomic.Int64 // how often reportRollback has reported a rollback
+	rewritten  atomic.Bool  // a cursor expired with a rewrittenError, and WatchDeletes has not looked since
+	relist     atomic.Bool  // the table was restored, and Run has not begun to list all rows again
+	relisting  atomic.Bool  // Run has begun that listing, and has not reached its end
+	current    atomic.Bool  // reads need not wait for the listing; see awaitLog
 	config     PollerConfig
 	listedUnix atomic.Int64 // when the listing last reached the end
 	// listFailure is why the last listing failed; nil if it succeeded.
@@ -438,7 +439,7 @@ func (l *Poller) poll(ctx context.Context, q *connectors.Query) (connectors.Page
 
 // changes calls Changes and caches the records that the page carries. Only the connector's errors are *connectors.Error.
 func (l *Poller) changes(ctx context.Context, q connectors.Query, limit *BatchLimit) (connectors.Page, error) {
-	listing := l.config.Listed.beginListing()
+	listing, rollbacks := l.config.Listed.beginListing(), l.rollbacks.Load()
 	polling := !q.ListsPast() // a slow page of the past does not show that the system is down
 	doubted := false
 	if polling {
@@ -453,10 +454,11 @@ func (l *Poller) changes(ctx context.Context, q connectors.Query, limit *BatchLi
 		l.config.Reach.End(cmp.Or(ctx.Err(), err))
 		l.health.end(err)
 	}
+	isStale := false
 	if err = l.asConnectorError(err); err == nil {
-		err = l.detectRestore(ctx, page.Items)
+		isStale, err = l.detectRestore(ctx, rollbacks, page.Items)
 	}
-	if err != nil {
+	if err != nil || isStale {
 		page = connectors.Page{}
 	}
 	for i := range page.Items {
@@ -464,6 +466,9 @@ func (l *Poller) changes(ctx context.Context, q connectors.Query, limit *BatchLi
 	}
 	l.markUnchanged(ctx, page.Items)
 	l.config.Listed.endListing(listing, page.Items, l.config.Now())
+	if err == nil && isStale {
+		return l.changes(ctx, q, limit)
+	}
 	return page, err
 }
 

@@ -78,7 +78,7 @@ func (l *Poller) fetchBatch(ctx context.Context, batch []effect.Read) ([]func(in
 	for i, r := range batch {
 		keys[i] = r.Key
 	}
-	sel := l.config.Select()
+	sel, rollbacks := l.config.Select(), l.rollbacks.Load()
 	read := func(keys []connectors.Key) []connectors.ReadResult {
 		return ReadAll(connectors.WithPriority(ctx, batch[0].Priority), l.config.Connector, keys, sel)
 	}
@@ -101,7 +101,7 @@ func (l *Poller) fetchBatch(ctx context.Context, batch []effect.Read) ([]func(in
 	for i := range results {
 		found[i] = connectors.Item{Key: keys[i], Revision: results[i].Record.Revision, Record: &results[i].Record}
 	}
-	unchecked := l.detectRestore(ctx, found)
+	isStale, unchecked := l.detectRestore(ctx, rollbacks, found)
 	if ctx.Err() != nil {
 		return nil, nil
 	}
@@ -109,6 +109,8 @@ func (l *Poller) fetchBatch(ctx context.Context, batch []effect.Read) ([]func(in
 		results, found, alone = slices.Repeat([]connectors.ReadResult{{Err: unchecked}}, len(keys)), nil, nil
 	} else if unchecked != nil {
 		return nil, unchecked
+	} else if isStale {
+		return l.fetchBatch(ctx, batch)
 	}
 	l.config.Gate.Report(results[0].Err)
 	l.markUnchanged(ctx, found)

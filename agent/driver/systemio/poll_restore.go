@@ -26,31 +26,34 @@ type RestoreDetector interface {
 }
 
 // detectRestore passes the core event.Restored if the table has gone back in time, and sets the mark of the given rows. It must be
-// called after reading the table, and before the core gets the result. Only the connector's errors are *connectors.Error.
-func (l *Poller) detectRestore(ctx context.Context, rows []connectors.Item) error {
+// called after reading the table, and before the core gets the result. seen is Poller.rollbacks from before the read.
+//
+// isStale means that the table has gone back during the read or just after it. The rows may then have a state that the table has lost,
+// and must be read again. Only the connector's errors are *connectors.Error.
+func (l *Poller) detectRestore(ctx context.Context, seen int64, rows []connectors.Item) (isStale bool, err error) {
 	detector, ok := l.config.Connector.(RestoreDetector)
 	if !ok {
-		return nil
+		return false, nil
 	}
 	suspected := l.replaced.Load()
+	l.rollbackMu.RLock()
 	found, err := detector.FindRollback(ctx, suspected)
-	if err != nil {
-		return l.asConnectorError(err)
-	}
-	if found != nil {
-		if err := l.reportRollback(ctx, detector); err != nil {
-			return err
-		}
-	} else if suspected { // the table has no mark
+	mark, isStale := detector.NextMark(), l.rollbacks.Load() != seen
+	l.rollbackMu.RUnlock()
+	switch {
+	case err != nil:
+		return false, l.asConnectorError(err)
+	case found != nil:
+		return true, l.reportRollback(ctx, detector)
+	case suspected: // the table has no mark
 		l.replaced.Store(false)
 	}
-	mark := detector.NextMark()
 	for _, row := range rows {
 		if row.Record != nil {
 			row.Record.Mark = mark
 		}
 	}
-	return nil
+	return isStale, nil
 }
 
 // reportRollback passes the core event.Restored, unless another call has done that meanwhile.
@@ -61,6 +64,7 @@ func (l *Poller) reportRollback(ctx context.Context, detector RestoreDetector) e
 	if err != nil || found == nil {
 		return l.asConnectorError(err)
 	}
+	defer l.rollbacks.Add(1)
 	l.config.Log.Info("the database may have gone back in time; comparing all rows with what was synced", "failover", found.Failover, "replaced", found.Replaced)
 	l.relist.Store(true)
 	l.config.Listed.clear()

@@ -330,7 +330,7 @@ func (l *Poller) reportAbsent(ctx context.Context, checker connectors.AbsenceChe
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
-	if err := l.detectRestore(ctx, nil); err != nil {
+	if _, err := l.detectRestore(ctx, 0, nil); err != nil { // the core reads each key, so a stale key does no harm
 		return err
 	}
 	l.reporting.Lock()

@@ -61,6 +61,7 @@ type marks struct {
 	pausedUntil time.Time
 	dropped     bool    // see NoteDropped
 	replaced    bool    // the table was truncated or replaced, and AcceptRollback was not called since
+	noted       bool    // dropped or replaced was set since FindRollback has last read them
 	compared    *Layout // the last layout whose Storage was compared with Rows
 }
 
@@ -172,7 +173,7 @@ func (t *Table[L]) noteCommit(id string, l *Layout, lastKey int64) {
 func (t *Table[L]) NoteDropped() {
 	t.marks.mu.Lock()
 	defer t.marks.mu.Unlock()
-	t.marks.dropped = true
+	t.marks.dropped, t.marks.noted = true, true
 }
 
 // FindRollback returns nil unless the table may have gone back to a state before a write or a call of MarkSynced, or
@@ -191,6 +192,7 @@ func (t *Table[L]) FindRollback(ctx context.Context, suspected bool) (*connector
 	m := &t.marks
 	m.mu.Lock()
 	m.compareStorage(l.Base())
+	m.noted = false
 	dropped, replaced, server, recent, err := m.dropped, m.replaced, m.Server, m.recent, t.saveMarks()
 	m.mu.Unlock()
 	if err != nil {
@@ -221,7 +223,8 @@ func (t *Table[L]) FindRollback(ctx context.Context, suspected bool) (*connector
 }
 
 // AcceptRollback makes the table's present state the one that FindRollback compares with. It also advances the table's sequence
-// past the keys of the missed rows, so that new rows do not get them.
+// past the keys of the missed rows, so that new rows do not get them. r must be the result of the last call of FindRollback. A drop or
+// a replacement that was noted since that call remains to be found.
 func (t *Table[L]) AcceptRollback(ctx context.Context, r *connectors.Rollback) error {
 	known, err := t.loadMarks()
 	if err != nil {
@@ -237,13 +240,13 @@ func (t *Table[L]) AcceptRollback(ctx context.Context, r *connectors.Rollback) e
 	if r.Replaced {
 		m.FormerKey = cmp.Or(m.FormerKey, m.LastKey)
 	}
-	if m.replaced = false; m.compared != nil {
+	if m.replaced = m.replaced && m.noted; m.compared != nil {
 		m.Rows = storedRowsOf(m.compared)
 	}
 	if r.Replaced && !m.dropped { // the mark stays valid
 		return t.Fail("accept the restore of", t.saveMarks())
 	}
-	m.Highest, m.lost, m.dropped, m.due = 0, r.Lost, false, true
+	m.Highest, m.lost, m.dropped, m.due = 0, r.Lost, m.dropped && m.noted, true
 	if m.pausedUntil = (time.Time{}); !r.Failover {
 		m.pausedUntil = t.Env.Now().Add(markPauseAfterRestore)
 	}

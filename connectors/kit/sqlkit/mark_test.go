@@ -81,3 +81,26 @@ func TestFirstMarkDuringAReloadIsNoRestore(t *testing.T) {
 		}
 	})
 }
+
+// A dump restores the correlations table first, and may drop the table while that first rollback is reported.
+func TestDropDuringAReportIsReportedToo(t *testing.T) {
+	db := &markDatabase{}
+	table := NewTable[*Layout](TableConfig{Env: connectors.Env{State: &connectors.MemoryState{}}.WithDefaults()}, db)
+	table.MarkSynced(t.Context(), true)
+	db.last = ""
+	for _, stage := range []string{"the lost mark", "the drop"} {
+		found, err := table.FindRollback(t.Context(), false)
+		if found == nil || err != nil {
+			t.Fatalf("after %s, FindRollback returns %v, %v", stage, found, err)
+		}
+		if stage == "the lost mark" {
+			table.NoteDropped()
+		}
+		if err := table.AcceptRollback(t.Context(), found); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if found, err := table.FindRollback(t.Context(), false); found != nil || err != nil {
+		t.Errorf("at the end, FindRollback returns %v, %v", found, err)
+	}
+}

@@ -55,7 +55,7 @@ func (s storedRows) replaces(old storedRows) bool {
 func (t *Table[L]) NoteReplaced() {
 	t.marks.mu.Lock()
 	defer t.marks.mu.Unlock()
-	t.marks.replaced = true
+	t.marks.replaced, t.marks.noted = true, true
 }
 
 // NoteRebuilt keeps FindRollback from taking the Storage of l for a replacement, because the database's log shows none.
