@@ -59,7 +59,7 @@ func (o *object) newReader(ctx context.Context, sel connectors.Selection) (*read
 }
 
 // revision returns a revision that no other state of the issue has. While a coarse
-// update time can still cover further edits, it adds a checksum of the fields.
+// update time can still cover further edits, it adds a checksum of the selected fields.
 func (r *reader) revision(iss *issue) string {
 	if !r.mayChangeUnnoticed(iss, r.began) {
 		return iss.revision()

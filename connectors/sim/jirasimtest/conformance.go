@@ -17,7 +17,8 @@ import (
 // RunConformance runs the conformance suite against a simulator, and validates the
 // traffic of a Cloud variant. otherScope selects a second project.
 func RunConformance(t *testing.T, spec connectors.Spec, def simkit.Definition, otherScope any) {
-	d, _ := conformance.Simulated(t, spec, def, simkit.Config{Quota: -1, Admin: true}, func(h http.Handler) http.Handler { return validate(t, def, h) })
+	config := simkit.Config{Quota: -1, Admin: true, Now: nowBetweenSeconds}
+	d, _ := conformance.Simulated(t, spec, def, config, func(h http.Handler) http.Handler { return validate(t, def, h) })
 	d.Fields = conformance.Fields{
 		Text: "summary", Long: "description", Set: "labels", Number: "customfield_10052",
 		Enum: "priority", EnumValues: [2]string{"Low", "High"}, Person: "assignee", PersonRef: "bob@example.com",
@@ -58,6 +59,14 @@ func RunConformance(t *testing.T, spec connectors.Spec, def simkit.Definition, o
 		return awaitDeletion(ctx, key)
 	}
 	conformance.Run(t, d)
+}
+
+// nowBetweenSeconds is a clock that stays away from whole seconds. Such an update time makes the revision of Data Center provisional,
+// so that it depends on the selection for a moment.
+func nowBetweenSeconds() time.Time {
+	now := time.Now()
+	second := now.Truncate(time.Second)
+	return second.Add(time.Millisecond + now.Sub(second)*9/10)
 }
 
 // Listen registers a webhook for o whose deliveries conn parses, as an agent's listener
