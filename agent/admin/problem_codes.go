@@ -18,6 +18,7 @@ const (
 	CodeNoPact        = "pact.none"
 	CodeNoBinding     = "binding.none"
 	CodeOutdatedRules = "binding.outdated"
+	CodeNoOrderHolds  = "binding.no_order_holds"
 	CodeProposal      = "pact.proposal"
 	CodePactRefused   = "pact.refused"
 	CodeReseeding     = "pact.reseeding"

@@ -22,6 +22,13 @@ func outdatedRules(set *Systems) (all []*adminv1.Problem) {
 	}
 	for _, p := range set.config.Pacts {
 		name := string(p.Name)
+		for _, system := range outdated.FindBlindShippers(p, systems[name]) {
+			all = append(all, &adminv1.Problem{
+				Code: admin.CodeNoOrderHolds, Severity: problem.Warning, Subject: system, Pacts: []string{name},
+				Message: fmt.Sprintf("system %s ships orders, but does not learn that an order was put on hold", system),
+				Remedy:  "Add a column for yes or no, sync it with the field on_hold, and check it before you ship.",
+			})
+		}
 		faults := lists.SortedSet(lists.Map(outdated.Find(p, systems[name]), func(c outdated.Correction) string { return c.Fault }))
 		if len(faults) == 0 {
 			continue

@@ -66,23 +66,52 @@ func Find(p *pact.Pact, systems []System) (all []Correction) {
 	return append(all, findMissingHold(p, systems)...)
 }
 
-// findMissingHold adds the field on_hold to a sync of orders between stores. A table or a file needs a column, which only its user can
-// choose.
+// holdField says that an order must not be shipped yet.
+const holdField = "on_hold"
+
+// FindBlindShippers returns the systems that ship a store's orders, but never learn that an order was put on hold. No correction
+// helps them, because a table or a file needs a column, which only its user can choose.
+func FindBlindShippers(p *pact.Pact, systems []System) (names []string) {
+	if builtin.Identify(p) != "order" || len(findMissingHold(p, systems)) > 0 {
+		return nil
+	}
+	var shippers []string
+	mayHold := len(p.Members) > 1
+	for _, system := range systems {
+		s := &subject{System: system, terms: p, root: binding.RootOf(system.Header)}
+		direction := mapping.Direction(s.root.Child("fields", "fulfillment", "direction").AsText())
+		switch {
+		case system.RecordIn(p) != p.Record || system.System() != system.Systems()[0]:
+		case s.hasReadyHold():
+			mayHold = true
+		case s.has("fields", "fulfillment") && !s.has("fields", holdField) && s.Direction() == mapping.Both && direction != mapping.Receive:
+			shippers = append(shippers, system.System())
+		}
+	}
+	if !mayHold {
+		return nil
+	}
+	return shippers
+}
+
+func (s *subject) hasReadyHold() bool {
+	return bindingfile.Node(s.readyBody(), "fields", holdField).AsText() == holdField
+}
+
+// findMissingHold adds holdField to a sync of orders between stores.
 func findMissingHold(p *pact.Pact, systems []System) (all []Correction) {
-	const field = "on_hold"
-	if _, exists := p.Field(field); exists || builtin.Identify(p) != "order" {
+	if _, exists := p.Field(holdField); exists || builtin.Identify(p) != "order" {
 		return nil
 	}
 	for _, system := range systems {
 		if system.RecordIn(p) != p.Record || system.System() != system.Systems()[0] {
 			continue
 		}
-		s := &subject{System: system, terms: p}
-		if bindingfile.Node(s.readyBody(), "fields", field).AsText() != field {
+		if s := (&subject{System: system, terms: p}); !s.hasReadyHold() {
 			return nil
 		}
 		all = append(all, Correction{
-			System: system.System(), Fault: "the copy of an order is shipped although the order was put on hold", Adds: field, edit: func(*yamlfile.Editor) {},
+			System: system.System(), Fault: "the copy of an order is shipped although the order was put on hold", Adds: holdField, edit: func(*yamlfile.Editor) {},
 		})
 	}
 	return all

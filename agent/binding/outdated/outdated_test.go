@@ -75,7 +75,7 @@ func TestCorrectionsCompileAndAreNeededOnce(t *testing.T) {
 				texts[name] = "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: sync\nsystem: {name: " + name + "}\n" + s.body
 				spec[name] = specs[s.connector]
 			}
-			corrections := find(t, terms, texts, spec)
+			corrections := outdated.Find(terms, compile(t, terms, texts, spec))
 			if len(corrections) != c.want {
 				t.Fatalf("got %v, want %d corrections", corrections, c.want)
 			}
@@ -84,17 +84,16 @@ func TestCorrectionsCompileAndAreNeededOnce(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if again := find(t, terms, texts, spec); len(again) > 0 {
+			if again := outdated.Find(terms, compile(t, terms, texts, spec)); len(again) > 0 {
 				t.Errorf("got %v again for %v", again, texts)
 			}
 		})
 	}
 }
 
-// find compiles the texts, which are by system, and returns their corrections.
-func find(t *testing.T, terms *pact.Pact, texts map[string]string, specs map[string]connectors.Spec) []outdated.Correction {
+// compile returns the systems with the given texts, which are by system.
+func compile(t *testing.T, terms *pact.Pact, texts map[string]string, specs map[string]connectors.Spec) (systems []outdated.System) {
 	t.Helper()
-	var systems []outdated.System
 	for name, text := range texts {
 		b, findings := binding.Load(name, []byte(text), terms)
 		if b == nil {
@@ -102,5 +101,34 @@ func find(t *testing.T, terms *pact.Pact, texts map[string]string, specs map[str
 		}
 		systems = append(systems, outdated.System{Header: &b.Header, Spec: specs[name]})
 	}
-	return outdated.Find(terms, systems)
+	return systems
+}
+
+func TestWarehouseWithoutHoldsIsReported(t *testing.T) {
+	specs, err := all.Specs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const ships = "fields: {fulfillment: fulfillment}\n"
+	for name, c := range map[string]struct {
+		source, table string
+		want          int
+	}{
+		"a warehouse":           {"shopify", ships, 1},
+		"with a column":         {"shopify", "fields: {fulfillment: fulfillment, on_hold: held}\n", 0},
+		"a table for reports":   {"shopify", "direction: receive\n" + ships, 0},
+		"a table that is told":  {"shopify", "fields: {fulfillment: {field: fulfillment, direction: receive}}\n", 0},
+		"nobody can set a hold": {"mysql", ships, 0},
+	} {
+		_, terms, err := builtin.Pact("order", "sync", "acme")
+		if err != nil {
+			t.Fatal(err)
+		}
+		const head = "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: sync\n"
+		texts := map[string]string{"source": head + "system: {name: source}\n" + ships, "table": head + "system: {name: table}\n" + c.table}
+		systems := compile(t, terms, texts, map[string]connectors.Spec{"source": specs[c.source], "table": specs["postgres"]})
+		if got := outdated.FindBlindShippers(terms, systems); len(got) != c.want || c.want == 1 && got[0] != "table" {
+			t.Errorf("%s: got %q, want %d systems", name, got, c.want)
+		}
+	}
 }

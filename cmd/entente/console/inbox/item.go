@@ -224,6 +224,8 @@ func (p *pages) linkFor(r *web.Request, d *itemData) *link {
 		return &link{"Connect a system", web.URL("/setup", "sync", sync)}
 	case d.Code == admin.CodeOutdatedRules && r.Admin:
 		return &link{"Review the corrected rules", display.SyncPath(sync) + "/fields/correct"}
+	case d.Code == admin.CodeNoOrderHolds:
+		return &link{"Open the rules", "/mappings/" + url.PathEscape(d.Subject)}
 	case slices.Contains(d.Command, "--follow") && r.Admin:
 		return &link{"Follow the databases", display.SyncPath(sync) + "/follow"}
 	case d.Code == quota.CodeSite && d.Instance == "" && p.canRaiseSiteLimit(r): // the instance names a further hub

@@ -32,6 +32,7 @@ CREATE TABLE orders (
   payment          text NOT NULL DEFAULT 'pending',
   cash_on_delivery boolean NOT NULL DEFAULT false,
   fulfillment      text NOT NULL DEFAULT 'unfulfilled',
+  on_hold          boolean NOT NULL DEFAULT false,  -- do not ship while this is true
   total            numeric(10, 2),
   refunded         numeric(10, 2) NOT NULL DEFAULT 0,
   note             text,

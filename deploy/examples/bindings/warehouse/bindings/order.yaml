@@ -15,6 +15,7 @@ fields:
   payment: payment
   cash_on_delivery: cash_on_delivery
   fulfillment: fulfillment
+  on_hold: {field: on_hold, direction: receive}
   total: {field: total, currency: USD}
   refunded: {field: refunded, currency: USD}
   note: note
