@@ -94,6 +94,10 @@ func (c *choices) pairWith(target *choices) {
 	}
 	for _, from := range c.local.Values {
 		to := target.find(c.label(from))
+		// Without this pair, canceled work would arrive as finished work.
+		if canceled := target.local.Categories[connectors.CategoryCanceled]; to == "" && len(canceled) > 0 && c.local.CategoryOf(from) == connectors.CategoryCanceled {
+			to = canceled[0]
+		}
 		general, problem := c.read(from)
 		if to == "" || c.find(c.label(from)) != from || problem != nil || slices.Contains(target.local.Irreversible, to) {
 			continue

@@ -11,7 +11,7 @@ const ticketBinding = `fields:
     unmapped: hold
   priority:
     field: Microsoft.VSTS.Common.Priority
-    map: {low: "4", normal: "3", high: "2", urgent: "1"}
+    map: {low: ["3", "4"], normal: "2", high: "1", urgent: {write: "1"}}   # 2 is the default, and 3 means optional
     unmapped: hold
   type:
     field: System.WorkItemType

@@ -16,6 +16,7 @@ notes:
   - The files of an issue are the uploads to which its texts link. A received file is linked in a comment. Withdrawing it removes
     that link, and a maintainer can delete the upload itself.
   - An issue that is moved to another project is no longer synced, and its copy stays open. A duplicate is closed, and keeps its comments.
+  - GitLab closes an issue that you promote to an epic, which finishes its copy. Unlink the issue first.
   - If your server redirects downloads to an object store, add its host to `file_hosts`.
   - For a webhook, choose the events for issues and comments, and enter the agent's secret as the secret token.
 scope:

@@ -83,7 +83,7 @@ options:
         states:
           path: api/v1/ticket_states
           query: {expand: true}
-          category: '${{"new": "open", "open": "in_progress", "closed": "done", "merged": "canceled", "removed": "canceled"}[?it.state_type].orValue("waiting")}'
+          category: '${{"new": "open", "open": "in_progress", "closed": "done", "merged": "closed", "removed": "closed"}[?it.state_type].orValue("waiting")}'
         priorities: {path: api/v1/ticket_priorities}
       fields:
         title: {required: true, max_length: 250}
@@ -170,6 +170,7 @@ bindings:
             open: new
             in_progress: [open, pending reminder, pending close]
             done: [closed, merged]
+          write: 'it == "waiting" ? "in_progress" : it'   # a pending state needs a time
         priority:
           field: priority
           map: {low: 1 low, normal: 2 normal, high: 3 high, urgent: {write: 3 high}}

@@ -60,7 +60,8 @@ tests:
     expect: {matches: false}
 `
 
-const companyBinding = `fields:
+const companyBinding = `match: 'it.Name != "[not provided]"'   # Salesforce creates such an account when it converts a lead without a company
+fields:
   name: Name
   website: Website
   phone: Phone
@@ -95,7 +96,7 @@ fields:
       opened: {write: Sent, keep: Responded}
       bounced: {write: Sent, keep: Responded}
       clicked: Responded
-    unmapped: hold
+    unmapped: keep            # each campaign may have statuses of its own, such as Attended
 tests:
   - name: a click is a response
     local: {Status: Sent}
@@ -114,7 +115,7 @@ func bindings(pact string, _ any) []connectors.ReadyBinding {
 	case "contact":
 		return []connectors.ReadyBinding{
 			{Record: "contact", Scope: map[string]string{"sobject": "Contact", "with_leads": "true", "not_provided": "LastName"}, Body: contactBinding},
-			{Record: "company", Scope: map[string]string{"sobject": "Account"}, Body: companyBinding},
+			{Record: "company", Scope: map[string]string{"sobject": "Account", "restricted_field": personAccountField}, Body: companyBinding},
 			{Record: "campaign", Scope: map[string]string{"sobject": "Campaign"}, Body: campaignBinding},
 			{Record: "membership", Scope: map[string]string{"sobject": "CampaignMember", "with_leads": "true"}, Body: membershipBinding},
 		}

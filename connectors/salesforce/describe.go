@@ -141,6 +141,9 @@ func newMetadata(d description, scope Scope) *metadata {
 	return m
 }
 
+// personAccountField marks an account that is a person. Only an org with person accounts has this field.
+const personAccountField = "IsPersonAccount"
+
 // validateScope checks the fields that the scope names. Ignoring one that is missing
 // would leak restricted records or create duplicates.
 func (o *object) validateScope(m *metadata) error {
@@ -160,7 +163,8 @@ func (o *object) validateScope(m *metadata) error {
 		}},
 		{"restricted_field", o.scope.RestrictedField, "a checkbox", func(c *column) bool { return c.Type == "boolean" }},
 	} {
-		if c := m.columns[s.name]; s.name != "" && (c == nil || !s.suits(c)) {
+		c := m.columns[s.name]
+		if isUnused := s.name == "" || s.name == personAccountField && c == nil; !isUnused && (c == nil || !s.suits(c)) {
 			return o.Failure(op, connectors.ClassDenied, "scope."+s.key, fmt.Sprintf("%s must be %s that the user can see", s.name, s.want))
 		}
 	}

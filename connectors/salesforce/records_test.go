@@ -179,6 +179,14 @@ func TestHiddenField(t *testing.T) {
 	wantError(t, err, connectors.ClassDenied, "scope.restricted_field", "checkbox")
 }
 
+func TestOrgWithoutPersonAccountsNeedsNoSuchField(t *testing.T) {
+	org := newTestOrg(t, -1)
+	key := org.insert("Account", fields{"Name": "Initech"})
+	if read(t, org.open(Scope{SObject: "Account", RestrictedField: personAccountField}), key).Restricted {
+		t.Error("a company is restricted")
+	}
+}
+
 func TestCheck(t *testing.T) {
 	org := newTestOrg(t, -1)
 	for _, c := range []struct {

@@ -29,7 +29,7 @@ const ticketBinding = `fields:
     map: {bug: Incident, question: Request For Information, task: {write: Incident}, feature: {write: Incident}, epic: {write: Incident}, subtask: {write: Incident}}
     unmapped: keep
   reporter: {field: requester, match_by: email}
-  due_date: due_by_time
+  due_date: {field: due_by_time, direction: send}   # the deadline of the SLA
   comments: comments   # only the notes that are shown to the requester
   attachments: {field: attachments, max: 10 MiB}
 `

@@ -19,5 +19,5 @@ const (
 )
 
 // BusyOccurrence is the local part that takes the place of a changed occurrence's part "other". It says only whether the occurrence is
-// canceled or free.
+// canceled or free, and whether its change applies to the later occurrences.
 const BusyOccurrence = "availability"

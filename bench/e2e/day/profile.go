@@ -115,7 +115,7 @@ func Profiles() map[string]Profile {
 			Name:   "Azure DevOps",
 			Stages: map[string]Stage{"To Do": New, "Doing": Working, "Done": Done},
 			Start:  "Doing", Back: "To Do", Resolve: "Done", Reopen: "To Do",
-			Priorities: map[string][]int{"4": {0}, "3": {1}, "2": {2}, "1": {3}},
+			Priorities: map[string][]int{"3": {0}, "2": {1}, "1": {2, 3}},
 			Contractor: contractor, Labels: true, SpacesInLabels: true,
 		},
 		"salesforce": {

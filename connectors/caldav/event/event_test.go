@@ -316,3 +316,14 @@ func TestPrivateCommentsStayInTheirCopy(t *testing.T) {
 	}
 	wantLines(t, set(t, e, parts{Other: fields[Other], Exceptions: fields[Exceptions]}), own, received)
 }
+
+func TestBusyCopyMovesTheLaterOccurrencesToo(t *testing.T) {
+	_, fields := parse(t, calendar("DTSTART:20270104T090000Z", "RRULE:FREQ=WEEKLY", "END:VEVENT", "BEGIN:VEVENT", "UID:u",
+		"RECURRENCE-ID;RANGE=THISANDFUTURE:20270301T090000Z", "DTSTART:20270301T140000Z"))
+	moved, item := fields["exceptions"].At(0), parts{}
+	for part, source := range map[string]string{"occurrence": "occurrence", Schedule: Schedule, Other: partAvailability} {
+		item[part], _ = moved.Get(source)
+	}
+	busy := set(t, New("busy"), parts{Schedule: fields[Schedule], "exceptions": value.List(value.Map(item))})
+	wantLines(t, busy, "RECURRENCE-ID;RANGE=THISANDFUTURE:20270301T090000Z")
+}

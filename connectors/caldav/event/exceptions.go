@@ -86,7 +86,8 @@ func (e *Event) exceptions() (map[string]parts, error) {
 	return items, nil
 }
 
-// partAvailability has the entries of an occurrence's part Other which say that it is canceled or free. It is never written.
+// partAvailability has the entries of an occurrence's part Other which say that it is canceled or free, or that its change also
+// applies to the later occurrences. It is never written.
 const partAvailability = "availability"
 
 func (e *Event) overrideItem(c *ical.Component) (parts, error) {
@@ -107,6 +108,10 @@ func (e *Event) overrideItem(c *ical.Component) (parts, error) {
 		if strings.EqualFold(rawValue(c, name), content) {
 			availability[name] = value.Text(line(ical.Prop{Name: name, Value: content}))
 		}
+	}
+	const later = "THISANDFUTURE" // RFC 5545, section 3.2.13
+	if id := c.Props.Get(ical.PropRecurrenceID); id != nil && strings.EqualFold(id.Params.Get(ical.ParamRange), later) {
+		availability[id.Name] = value.Text(line(ical.Prop{Name: id.Name, Params: ical.Params{ical.ParamRange: {later}}}))
 	}
 	if len(availability) > 0 {
 		item[partAvailability] = value.Map(availability)

@@ -60,6 +60,7 @@ var (
 	handoverWords = parse(`escalat*, escalad*, eskaliert, ai agent`)
 	closedWords   = parse(`closed, archived, geschlossen, abgeschlossen, archiviert, fermé*, clos, clôturé*, cerrad*, fechad*, encerrad*, chius*,
 		gesloten, 終了, 已关闭, закрыт*`)
+	canceledNames = parse(`canceled, cancelled, rejected`)
 	canceledWords = parse(`cancel*, reject*, declin*, wont, wontfix, not, no, cannot, cant, duplicate*, invalid, obsolete, abandon*, abort*,
 		withdrawn, removed, discarded, dropped, skipped, incomplete, unsuccessful, failed, spam, merged into, denied, void,
 		abgebrochen, abgelehnt, abgewiesen, storniert, verworfen, nicht, duplikat, annul*, rejet*, refusé*, pas, doublon, rechazad*,
@@ -129,7 +130,7 @@ func guess(s Status) connectors.Category {
 func (s Status) rank() int {
 	const unnamed, waiting, avoided = 1000, 2000, 3000
 	name, rank := s.name(), unnamed
-	switch i := slices.Index(slices.Concat(openNames, progressNames, doneNames), name); {
+	switch i := slices.Index(slices.Concat(openNames, progressNames, doneNames, canceledNames), name); {
 	case s.Initial:
 		rank = -1
 	case i >= 0:

@@ -76,7 +76,7 @@ func definition(name, version, company string) simkit.Definition {
 		SyncAuth: simkit.TokenAuth(syncUser.token()), UserAuth: simkit.TokenAuth(person.token()),
 		Terms: simkit.Terms{
 			"status":   {"open": "To Do", "in_progress": "Doing", "done": "Done"},
-			"priority": {"low": "4", "normal": "3", "high": "2", "urgent": "1"},
+			"priority": {"low": "3", "normal": "2", "high": "1", "urgent": "1"},
 		},
 		New: func(server *simkit.Server) simkit.Tracker {
 			o := &Organization{server: server, version: version, files: map[string]*file{}, calls: map[*user][]time.Time{}, iterations: map[*project][]string{}}
