@@ -37,7 +37,7 @@ func TestStatuses(t *testing.T) {
 		{
 			"software project",
 			[][]Status{of(open, "Blocked, Backlog, To Do"), of(progress, "In Review, On Hold, In Progress"), of(Finished, "Won't Do, Canceled, Closed, Released, Done")},
-			"open: To Do, Backlog, Blocked; in_progress: In Progress, In Review; waiting: On Hold; done: Done, Released; closed: Closed; canceled: Won't Do, Canceled",
+			"open: To Do, Backlog, Blocked; in_progress: In Progress, In Review; waiting: On Hold; done: Done, Released; closed: Closed; canceled: Canceled, Won't Do",
 		},
 		{
 			"the category outranks the name",
