@@ -110,15 +110,17 @@ var (
 	_ model.LongTextRule    = mapping.CollectionRule{}
 )
 
-// OnInitialSync returns the initial sync policy for an agent at site: "newest" (the default), "local", "pact" or "hold". The
+// OnInitialSync returns the initial sync policy for an agent at site: "ask" (the default), "newest", "local", "pact" or "hold". The
 // setting "prefer SITE" gives "local" at that site, and "pact" at all other sites. If the record type is identified by a primary
-// key, the default is "" instead of "newest".
+// key, the default is "" instead of "ask".
 func (b *Binding) OnInitialSync(site crdt.Site) string {
 	if b.keys.OnInitialSync == "" && b.pact.PrimaryKey {
 		return ""
 	}
 	switch b.keys.OnInitialSync {
-	case "", initialSyncNewest:
+	case "":
+		return string(model.InitialSyncAsk)
+	case initialSyncNewest:
 		return initialSyncNewest
 	case initialSyncHold:
 		return initialSyncHold

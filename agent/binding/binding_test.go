@@ -81,7 +81,7 @@ func TestAccessors(t *testing.T) {
 	if b.Sends("impact_note") || !b.Receives("impact_note") || !b.Sends("title") || b.Sends("none") || len(b.Locals("priority")) != 2 {
 		t.Error("Sends, Receives or Locals disagrees with the file")
 	}
-	if b.OnInitialSync("acme") != "local" || b.OnInitialSync("globex") != "pact" || load(t, "fields: {title: a}").OnInitialSync("acme") != "newest" {
+	if b.OnInitialSync("acme") != "local" || b.OnInitialSync("globex") != "pact" || load(t, "fields: {title: a}").OnInitialSync("acme") != "ask" {
 		t.Error("OnInitialSync disagrees with the file")
 	}
 	if got := b.OnCreate()["tracker"]; !got.Equal(value.Text("Incident")) {

@@ -177,7 +177,7 @@ func TestOptInAfterAnUnconfirmedWrite(t *testing.T) {
 
 func TestUnsubscribeWinsTheInitialSync(t *testing.T) {
 	t.Parallel()
-	for _, policy := range []model.InitialSyncPolicy{model.InitialSyncNewest, model.InitialSyncLocal, model.InitialSyncPact, model.InitialSyncHold} {
+	for _, policy := range []model.InitialSyncPolicy{model.InitialSyncNewest, model.InitialSyncLocal, model.InitialSyncPact, model.InitialSyncHold, model.InitialSyncAsk} {
 		for variant := range 4 {
 			t.Run(fmt.Sprint(policy, variant), func(t *testing.T) {
 				w := newContactWorld(t, 1, memory.All(), consentRule, consentRule)

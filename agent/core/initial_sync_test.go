@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -69,6 +70,41 @@ func TestInitialSyncHoldClosesWhenValuesAgree(t *testing.T) {
 		if h := globex.holds(); len(h) > 0 {
 			t.Errorf("%s: holds %+v", way, h)
 		}
+	}
+}
+
+// By default, neither the newer nor the older value wins, whatever else happens to the two records.
+func TestDifferencesOfMatchedRecordsWaitForAChoice(t *testing.T) {
+	t.Parallel()
+	for choice, want := range map[model.Choice]string{model.ChooseMine: "globex", model.ChooseTheirs: "acme"} {
+		for _, older := range []bool{true, false} {
+			w, acme, globex, a, b := runInitialSync(t, model.InitialSyncAsk, older)
+			globex.retryHold("title")
+			globex.restart()
+			w.runUntilIdle()
+			acme.wantField(a, "title", "acme")
+			globex.wantField(b, "title", "globex")
+			h := globex.holds()["title"]
+			if h.Code != model.CodeInitialMismatch {
+				t.Fatalf("holds %+v", globex.holds())
+			}
+			globex.runCommand(event.ResolveHoldCommand{NowMillis: globex.clock(), System: "desk", Record: h.Record, Field: h.Field, Choice: choice})
+			w.runUntilIdle()
+			acme.wantField(a, "title", want)
+			globex.wantField(b, "title", want)
+			if h := globex.holds(); len(h) > 0 {
+				t.Errorf("%s: holds %+v", choice, h)
+			}
+		}
+	}
+}
+
+func TestConcurrentCreateWaitsByDefault(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(10) {
+		_, acme, globex, a, b := runConcurrentCreate(t, seed, model.InitialSyncAsk)
+		acme.wantField(a, "title", "acme")
+		globex.wantField(b, "title", "globex")
 	}
 }
 

@@ -43,8 +43,7 @@ func (s *site) pair(b connectors.Key, sinceMillis int64) {
 	if len(numbers) != 1 || numbers[0].Site != "acme" || numbers[0].Number == "" {
 		s.w.t.Fatalf("numbers = %+v, want one from acme", numbers)
 	}
-	rec, _ := s.sys.Get(b)
-	e := event.PairCommand{NowMillis: s.clock(), System: "desk", Record: numbers[0].Record, Key: b, Entries: rec.Children, SinceMillis: sinceMillis}
+	e := event.PairCommand{NowMillis: s.clock(), System: "desk", Record: numbers[0].Record, Key: b, SinceMillis: sinceMillis}
 	if got := s.runCommand(e); got != (effect.CommandResult{}) {
 		s.w.t.Fatalf("pair = %+v, want success", got)
 	}

@@ -338,7 +338,7 @@ func wantSynced(acme, globex *database, rows ...string) {
 func (s *site) choose(choice model.Choice, linkBy ...crdt.Field) {
 	s.w.t.Helper()
 	for _, h := range s.allHolds() {
-		if h.Code != model.CodeFor(choice) {
+		if !h.Offers(choice) {
 			continue
 		}
 		if r := s.runCommand(event.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Choice: choice, LinkBy: linkBy}); r.Refusal.Code != "" {

@@ -6,8 +6,8 @@
 // command to the engine. Metrics and health checks use the same status as the commands. The address that an
 // operator searches for appears in no log, audit entry or error.
 //
-// Within agent, it may import admin/..., binding/..., core/..., driver/..., health/..., keys/..., store/... and
-// lists.
+// Within agent, it may import admin/..., binding/..., core/..., driver/..., health/..., keys/..., service/handover,
+// store/... and lists.
 //
 // # Planning a binding
 //

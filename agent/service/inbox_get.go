@@ -196,8 +196,8 @@ func (s *InboxService) readUnsent(ctx context.Context, resp *adminv1.GetInboxIte
 	if system == nil || adminrpc.CallerFrom(ctx).ReadOnly || !system.Reach.Up() || system.Gate.Failure() != nil {
 		return nil
 	}
-	if resp.Item.Code == model.CodeKeyCollision {
-		return s.readCollisions(ctx, system, resp, holds)
+	if resp.Item.Code == model.CodeKeyCollision || resp.Item.Code == model.CodeInitialMismatch {
+		return s.readBothSides(ctx, system, resp, holds)
 	}
 	var keys []connectors.Key
 	selection := connectors.Selection{Fields: append([]string{}, system.Binding.Locals(TitleField(system.Pact))...), Collections: []connectors.Collection{}}

@@ -345,6 +345,10 @@ func itemActions(h *model.Hold) (actions []adminv1.InboxAction) {
 	switch h.Code {
 	case model.CodeKeyCollision:
 		actions = append(actions, admin.Mine, admin.Theirs)
+	case model.CodeInitialMismatch:
+		return []adminv1.InboxAction{admin.Mine, admin.Theirs, admin.Acknowledge}
+	case model.CodePairFailed:
+		return []adminv1.InboxAction{admin.Acknowledge}
 	case model.CodeExisting:
 		actions = append(actions, admin.Match, admin.Copy)
 	}

@@ -84,6 +84,8 @@ func (r *resolution) run(ctx context.Context) error {
 		// The hold has outlasted its conflict. To skip the edit that has lost is to keep the current value.
 		r.req.Action = admin.Skip
 		return r.resolveHolds(ctx)
+	case r.item.Code == model.CodeInitialMismatch && (action == admin.Skip || action == admin.Retry): // not offered, but scripts may use them
+		return r.resolveHolds(ctx)
 	case r.answersMigration():
 		return r.answerMigration(ctx)
 	case hasHolds && (action == admin.Link || action == admin.Merge || action == admin.Replace):

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -25,7 +26,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// This file shows and resolves two different rows that have the same primary key.
+// This file shows both sides of two records that differ, and resolves two different rows that have the same primary key.
 
 // maxColumns limits the columns of an InboxRow.
 const maxColumns = 8
@@ -92,8 +93,9 @@ func isIDInUse(t *txn.Txn, h *model.Hold, id connectors.Key) (bool, error) {
 	return len(found) > 0, err
 }
 
-// readCollisions adds both rows to the records of a collision. The local row is not shared, so only an administrator gets them.
-func (s *InboxService) readCollisions(ctx context.Context, system *System, resp *adminv1.GetInboxItemResponse, holds map[*adminv1.InboxRecord]*model.Hold) error {
+// readBothSides adds the values of both sides to the records of a collision or a mismatch. The local values are not shared, so only an
+// administrator gets them.
+func (s *InboxService) readBothSides(ctx context.Context, system *System, resp *adminv1.GetInboxItemResponse, holds map[*adminv1.InboxRecord]*model.Hold) error {
 	records := resp.Records
 	keys := lists.Map(records, func(r *adminv1.InboxRecord) connectors.Key { return holds[r].Key })
 	if resp.ReadSystem = len(keys) > 0; !resp.ReadSystem {
@@ -109,12 +111,15 @@ func (s *InboxService) readCollisions(ctx context.Context, system *System, resp 
 			return err
 		}
 		for i, r := range records {
-			if results[i].Err != nil {
+			if results[i].Err != nil || results[i].Record.Restricted {
 				continue
 			}
-			here, there, err := describeRows(t, system, &results[i].Record)
+			here, there, err := s.describeSides(t, system, holds[r], &results[i].Record)
 			if err != nil {
 				return err
+			}
+			if len(here) == 0 { // an element of a set, which the record shows as its waiting value
+				continue
 			}
 			r.Rows = []*adminv1.InboxRow{{System: resp.Item.System, Columns: here}, {System: resp.Item.Other, Columns: there}}
 		}
@@ -122,25 +127,38 @@ func (s *InboxService) readCollisions(ctx context.Context, system *System, resp 
 	})
 }
 
-// describeRows returns the values of an unlinked row, and of the shared record with its primary key. The differing ones come first.
-func describeRows(t *txn.Txn, system *System, row *connectors.Record) (here, there []*adminv1.InboxColumn, err error) {
-	natural, _, err := shadow.NaturalIDOfUnlinked(t.Tx, system.Name, row.Key)
+// comparedBy returns the shared record and the fields that the local record of h is compared with.
+func comparedBy(t *txn.Txn, system *System, h *model.Hold) (owner crdt.RecordID, fields []crdt.Field, err error) {
+	if h.Code == model.CodeInitialMismatch {
+		return h.Record, []crdt.Field{h.PactField()}, nil
+	}
+	natural, _, err := shadow.NaturalIDOfUnlinked(t.Tx, system.Name, h.Key)
+	if err != nil {
+		return owner, nil, err
+	}
+	owner, _, err = links.Owner(t, system.Pact, natural)
+	return owner, system.Binding.Fields(), err
+}
+
+// describeSides returns the values of the local record of h, and of the shared record. The differing values come first.
+func (s *InboxService) describeSides(t *txn.Txn, system *System, h *model.Hold, row *connectors.Record) (here, there []*adminv1.InboxColumn, err error) {
+	owner, fields, err := comparedBy(t, system, h)
 	if err != nil {
 		return nil, nil, err
 	}
-	owner, _, err := links.Owner(t, system.Pact, natural)
-	if err != nil {
-		return nil, nil, err
-	}
-	column := func(f crdt.Field, v value.Value) *adminv1.InboxColumn {
+	column := func(f crdt.Field, v value.Value, shown *adminv1.FieldValue) *adminv1.InboxColumn {
 		if v.IsNull() {
 			return &adminv1.InboxColumn{Name: string(f)}
 		}
-		return &adminv1.InboxColumn{Name: string(f), Text: clipText(Value(v).Text)}
+		if field, _ := system.Pact.Field(f); len(field.Choices()) > 0 {
+			shown.Text = cmp.Or(termIn(system, f, v), shown.Text)
+		}
+		return &adminv1.InboxColumn{Name: string(f), Text: clipText(shown.Text)}
 	}
+	b := system.adaptedBinding()
 	differing := 0
-	for _, f := range system.Binding.Fields() {
-		local, ok := model.PactValue(system.Binding, f, row.Fields)
+	for _, f := range fields {
+		local, ok := model.PactValue(b, f, row.Fields)
 		if field, known := system.Pact.Field(f); !ok || !known || field.Type.IsSet() || model.IsCounter(system.Pact, f) {
 			continue
 		}
@@ -153,7 +171,13 @@ func describeRows(t *txn.Txn, system *System, row *connectors.Record) (here, the
 		if !shared.Equal(local) {
 			at, differing = differing, differing+1
 		}
-		here, there = slices.Insert(here, at, column(f, local)), slices.Insert(there, at, column(f, shared))
+		ours, theirs := Value(local), Value(shared)
+		if !system.Pact.PrimaryKey {
+			if err := s.NameRefs(t.Tx, system.Pact, string(f), theirs); err != nil {
+				return nil, nil, err
+			}
+		}
+		here, there = slices.Insert(here, at, column(f, local, ours)), slices.Insert(there, at, column(f, shared, theirs))
 	}
 	n := min(len(here), maxColumns)
 	return here[:n], there[:n], nil

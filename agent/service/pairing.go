@@ -123,7 +123,7 @@ func (p *planner) checkRows(ctx context.Context) error {
 	})
 }
 
-// check sets the command of a row, and tries it. rec is the local record with its entries, or nil.
+// check sets the command of a row, and tries it. rec is the local record, or nil.
 func (p *planner) check(row *pairingRow, rec *connectors.Record) error {
 	// Only the original has to meet its system's condition, so the two change places if the other record does not.
 	copied, original := row.local, row.other
@@ -141,16 +141,8 @@ func (p *planner) check(row *pairingRow, rec *connectors.Record) error {
 			return nil
 		}
 	}
-	if rec != nil {
-		e.ClockAhead, e.Entries = systemio.ClockOffset(p.system.Source), map[connectors.Collection][]connectors.Entry{}
-		for collection, entries := range rec.Children {
-			for _, c := range entries { // without their texts, because a plan holds all records
-				e.Entries[collection] = append(e.Entries[collection], connectors.Entry{Key: c.Key, At: c.At})
-			}
-		}
-	}
 	dryRun, err := Read(p.env, func(tx store.Tx) (core.DryRunResult, error) {
-		return core.DryRunCommand(tx, p.config, e, e.System, rec, e.ClockAhead)
+		return core.DryRunCommand(tx, p.config, e, e.System, rec, systemio.ClockOffset(p.system.Source))
 	})
 	if err != nil {
 		return err
@@ -205,7 +197,7 @@ func rejectDuplicates(rows []*pairingRow) {
 
 // describe sets the outcome of each record that a row names, and returns the rows and the totals.
 func (p *planner) describe() *adminv1.LinkPairsResponse {
-	resp := &adminv1.LinkPairsResponse{System: p.system.Name, Hash: p.hash()}
+	resp := &adminv1.LinkPairsResponse{System: p.system.Name}
 	for _, row := range p.rows {
 		resp.Results = append(resp.Results, row.LinkPairResult)
 		if row.local != nil && row.other != nil && row.other.shared {
@@ -217,11 +209,12 @@ func (p *planner) describe() *adminv1.LinkPairsResponse {
 			case row.Code == "":
 				rec.outcome = paired
 			case rec.outcome != paired && (rec.key != "" || row.local != nil): // only the mark of a local record keeps a partner's out
-				rec.outcome = excluded
+				rec.outcome, rec.problem = excluded, row.Message
 			}
 		}
 	}
 	resp.Local, resp.Partner = p.local.count(), p.other.count()
+	resp.Hash = p.hash(min(resp.Local.Unpaired, resp.Partner.Unpaired))
 	resp.Local.System, resp.Local.Noun, resp.Partner.Noun = p.system.Name, p.system.Noun(), NounOf(p.system.Pact)
 	if len(p.others) > 0 {
 		resp.Partner.System, resp.Partner.Noun = p.others[0].Name, p.others[0].Noun()
@@ -240,10 +233,11 @@ func (p *planner) describe() *adminv1.LinkPairsResponse {
 }
 
 // hash identifies the pairs and their problems. It leaves out field differences, so
-// that a plan stays valid while users edit the records.
-func (p *planner) hash() string {
+// that a plan stays valid while users edit the records. unpaired is how many records without a pair each side has at least. It grows
+// if the other tool copies another record, which would be copied again.
+func (p *planner) hash(unpaired uint32) string {
 	h := sha256.New()
-	fmt.Fprintln(h, Millis(p.Since))
+	fmt.Fprintln(h, Millis(p.Since), unpaired)
 	for _, row := range p.rows {
 		fmt.Fprintf(h, "%q %q %q %s %s\n", row.command.Follow, row.Pair.Local, row.Pair.Partner, row.command.Record, row.Code)
 	}

@@ -39,12 +39,15 @@ type pairable struct {
 	// verdict and isCopy are set if key is. isCopy means that an agent has created the record.
 	verdict coreplan.Verdict
 	isCopy  bool
+	// createdMillis and updatedMillis are on the agent's clock, or 0 if they are unknown.
+	createdMillis, updatedMillis int64
 
 	// mentions has the names of the other side's records in the requested field. In a sample, fields is set instead.
 	mentions []string
 	fields   map[string]value.Value
 
 	outcome pairOutcome
+	problem string // why the record is excluded
 	// counterpart, unless it is zero, is the shared record that an excluded one may belong to.
 	counterpart crdt.RecordID
 }
@@ -246,6 +249,7 @@ func (p *planner) indexRecord(tx store.Tx, system *System, rec *connectors.Recor
 		verdict: coreplan.Admit(pipeline.NewContext(t, system.Name, rec, coreplan.ReadInfo{}), coreplan.Claim{}).Verdict,
 		isCopy:  rec.CreatedBy.Self && rec.Correlation != "",
 	}
+	r.createdMillis, r.updatedMillis = agentMillis(system, rec.Created), agentMillis(system, rec.Updated)
 	if nameShape(r.Number) == "0" {
 		r.Number = "#" + NormalizeNumber(r.Number)
 	}

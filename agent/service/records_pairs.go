@@ -113,6 +113,9 @@ func (s *RecordService) ListPairs(ctx context.Context, req *adminv1.ListPairsReq
 // applyPairs links the valid pairs. It excludes the records of an invalid pair, which
 // would otherwise be created on the other side a second time.
 func (s *RecordService) applyPairs(ctx context.Context, p *planner) error {
+	if err := p.findStops(ctx); err != nil {
+		return err
+	}
 	for _, row := range p.rows {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -134,7 +137,7 @@ func (s *RecordService) applyPairs(ctx context.Context, p *planner) error {
 			continue
 		}
 		if _, err := s.Command(func(now int64) event.Event {
-			return event.ExcludeCommand{NowMillis: now, System: rec.system, Key: rec.key, Record: rec.counterpart}
+			return event.ExcludeCommand{NowMillis: now, System: rec.system, Key: rec.key, Record: rec.counterpart, Problem: rec.problem, Number: rec.Number}
 		}); err != nil {
 			return err
 		}

@@ -29,7 +29,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/wording"
@@ -277,35 +276,13 @@ func decodeEntry(child crdt.RecordID, r *crdt.Register, val value.Value) entry {
 	return e
 }
 
-// cutoffMargin covers coarse timestamps and clock skew. A cutoff lists the entries of this last stretch before the pairing by
-// their IDs, so that a comment that is added just after the pairing is never skipped.
-const cutoffMargin = 10 * time.Minute
-
-// CutoffValue returns the value of the cutoff register for a record that an operator pairs. The value is a list that starts with
-// a time in milliseconds. All entries before that time count as synced by another tool. The rest of the list has the IDs of the
-// later entries that exist already, and count as synced too. The hub stores the register, so it survives the loss of the agent's
-// store.
-func CutoffValue(p *Planner, e event.PairCommand) value.Value {
-	// The operator has given the time.
-	if e.SinceMillis != 0 {
-		return value.List(value.Int(e.SinceMillis))
-	}
-	before := p.Now - cutoffMargin.Milliseconds()
-	list := []value.Value{value.Int(before)}
-	add := func(child crdt.RecordID, atMillis int64) {
-		if atMillis >= before {
-			list = append(list, value.Bytes(child[:]))
-		}
-	}
-	for _, rule := range p.Sys.Binding.Collections() {
-		for _, c := range e.Entries[rule.Collection()] {
-			add(p.EntryID(e.Key, rule.Collection(), c.Key), model.Millis(c.At)-e.ClockAhead.Milliseconds())
-		}
-		for _, shared := range loadEntries(p, rule) {
-			add(shared.child, shared.atMillis)
-		}
-	}
-	return value.List(list...)
+// SetCutoff sets the cutoff register of a record that an operator pairs. All entries before the time count as synced by another tool.
+// The hub stores the register, so it survives the loss of the agent's store.
+//
+// The register's value is a list that starts with the time. A stored list may go on with the IDs of later entries that count as synced
+// too.
+func SetCutoff(p *Planner, millis int64) {
+	p.SetRegister(p.Key(crdt.CutoffField(p.Config.Site, p.System)), value.List(value.Int(millis)))
 }
 
 // mergedEntries returns the entries of the records that were merged into this one.

@@ -1,8 +1,6 @@
 package event
 
 import (
-	"time"
-
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -164,10 +162,7 @@ type PairCommand struct {
 	Key       connectors.Key
 	// Follow, if set, makes the local record a follower; see [LinkCommand].
 	Follow string
-	// Entries has the local record's comments, attachments and worklogs. Only their Key and At are used.
-	Entries    map[connectors.Collection][]connectors.Entry
-	ClockAhead time.Duration // how far the system's clock is ahead of the driver's
-	// SinceMillis, unless zero, is when the other tool stopped. Later entries are synced.
+	// SinceMillis is when the other tool stopped, and zero means now. Later entries are synced.
 	SinceMillis int64
 	// OtherSystem and OtherKey name the other record of the pair, if that record is in a system of this agent and is not shared
 	// yet. The agent then links the two records to each other, as it does with the pairs that an earlier sync has left.
@@ -190,6 +185,8 @@ type ExcludeCommand struct {
 	// Record, unless zero, is a partner's record of which the local record may be a copy. The partner's record is not created
 	// here.
 	Record crdt.RecordID
+	// Problem, unless it is "", says why the record could not be linked. A hold then reports that, under the record's Number.
+	Problem, Number string
 }
 
 // Now implements Event.

@@ -32,9 +32,8 @@ func mayImplyLinks(t *txn.Txn, system string) bool {
 	if !t.KeepsPosition(system) || len(p.Key) == 0 || p.EverAllowedMerges() {
 		return false
 	}
-	// If two sites share one natural key at once, every other policy needs the time of the link, which only a link register has.
-	newestWins := sys.OnInitialSync == "" || sys.OnInitialSync == model.InitialSyncNewest
-	return p.PrimaryKey || createsAll(&sys) && newestWins
+	// If two sites share one natural key at once, a chosen policy needs the time of the link, which only a link register has.
+	return p.PrimaryKey || createsAll(&sys) && !sys.OnInitialSync.IsChosen()
 }
 
 // createsAll reports whether a system is meant to have every record of its type. An Intake would select only some of the shared

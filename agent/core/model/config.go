@@ -324,7 +324,15 @@ const (
 	InitialSyncPact   InitialSyncPolicy = "pact"   // the pact's value wins
 	InitialSyncLocal  InitialSyncPolicy = "local"  // the local value wins
 	InitialSyncHold   InitialSyncPolicy = "hold"   // an operator decides
+	// InitialSyncAsk is the default. It is InitialSyncHold for two records that are matched for the first time without a preview, and
+	// otherwise InitialSyncNewest.
+	InitialSyncAsk InitialSyncPolicy = "ask"
 )
+
+// IsChosen reports whether a user has set the policy to anything but InitialSyncNewest.
+func (p InitialSyncPolicy) IsChosen() bool {
+	return p == InitialSyncPact || p == InitialSyncLocal || p == InitialSyncHold
+}
 
 // Choice is an operator's answer to a question that the agent cannot decide.
 type Choice string

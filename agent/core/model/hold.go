@@ -107,15 +107,12 @@ func (h *Hold) Brake() (BrakeKind, bool) {
 	return BrakeKind(kind), ok
 }
 
-// CodeFor returns the code of the holds that offer the choice c, or "" if no hold offers it.
-func CodeFor(c Choice) string {
-	switch {
-	case c.IsSide():
-		return CodeKeyCollision
-	case c == ChooseCopy, c == ChooseLink:
-		return CodeExisting
+// Offers reports whether an operator may answer h with the choice c.
+func (h *Hold) Offers(c Choice) bool {
+	if c.IsSide() {
+		return h.Code == CodeKeyCollision || h.Code == CodeInitialMismatch
 	}
-	return ""
+	return h.Code == CodeExisting && (c == ChooseCopy || c == ChooseLink)
 }
 
 // IsOfMigration reports whether a migration has opened h.

@@ -32,6 +32,7 @@ const (
 	CodeKeyCollision      = "key.collision"            // another site has a different row with the same primary key
 	CodeExisting          = "initial_sync.existing"    // this system and another both have existing records, and no key
 	CodeExistingUnmatched = "initial_sync.unmatched"   // an existing shared record does not match exactly one local record
+	CodePairFailed        = "link.pair_failed"         // the record stays out of the sync, because its imported pair has a problem
 	CodeKeyOutOfScope     = "key.out_of_scope"         // the local record with this natural key is out of scope
 )
 
@@ -46,25 +47,26 @@ const (
 
 // Codes of the holds of fields.
 const (
-	CodeConflictAsk      = "conflict.ask"       // an operator must choose between concurrent edits
-	CodeConflictMerge    = "conflict.merge"     // concurrent edits of a text cannot be merged
-	CodeCounterAmbiguous = "counter.ambiguous"  // the deltas are unknown; a release makes the local number the baseline
-	CodeCounterNegative  = "counter.negative"   // a non-negative counter is below zero; blocks nothing
-	CodeDeferred         = "create.deferred"    // quiet: left out of a rejected create or comment, and written afterwards
-	CodePersonUnknown    = "person.unknown"     // quiet: the system refused a person; closes as soon as the binding's policy is applied
-	CodeInvalid          = "system.invalid"     // the system rejected the value
-	CodeUnsupported      = "system.unsupported" // quiet: the record cannot have the value in this system, and its author is told
-	CodeOverridden       = "value.overridden"   // the system does not keep the written value
-	CodeStuck            = "value.stuck"        // the system accepted a transition and then reverted it
-	CodeValueOtherPact   = "value.other_pact"   // an edit is not sent, because its rule also reads content from another sync
-	CodeGuessed          = "value.guessed"      // a guess would replace a value that a person has entered
-	CodeSetOversize      = "set.oversize"       // the set exceeds its size limit
-	CodeRefUnresolved    = "ref.unresolved"     // the target is not shared, or has no local record
-	CodeRefOverwritten   = "ref.overwritten"    // the agent overwrote an unresolved local reference; blocks nothing
-	CodeUnrecognized     = "write.unrecognized" // a change may be either a late write of the agent or a user's edit
-	CodeFailed           = "system.failed"      // the system keeps failing on the value, the entry or the create
-	codeUnmapped         = "value.unmapped"     // the binding has no mapping for the value
-	CodeTooComplex       = "value.too_complex"  // the text exceeds the limits of conversion
+	CodeConflictAsk      = "conflict.ask"          // an operator must choose between concurrent edits
+	CodeConflictMerge    = "conflict.merge"        // concurrent edits of a text cannot be merged
+	CodeInitialMismatch  = "initial_sync.mismatch" // the two sides had different values when the field was first synced
+	CodeCounterAmbiguous = "counter.ambiguous"     // the deltas are unknown; a release makes the local number the baseline
+	CodeCounterNegative  = "counter.negative"      // a non-negative counter is below zero; blocks nothing
+	CodeDeferred         = "create.deferred"       // quiet: left out of a rejected create or comment, and written afterwards
+	CodePersonUnknown    = "person.unknown"        // quiet: the system refused a person; closes as soon as the binding's policy is applied
+	CodeInvalid          = "system.invalid"        // the system rejected the value
+	CodeUnsupported      = "system.unsupported"    // quiet: the record cannot have the value in this system, and its author is told
+	CodeOverridden       = "value.overridden"      // the system does not keep the written value
+	CodeStuck            = "value.stuck"           // the system accepted a transition and then reverted it
+	CodeValueOtherPact   = "value.other_pact"      // an edit is not sent, because its rule also reads content from another sync
+	CodeGuessed          = "value.guessed"         // a guess would replace a value that a person has entered
+	CodeSetOversize      = "set.oversize"          // the set exceeds its size limit
+	CodeRefUnresolved    = "ref.unresolved"        // the target is not shared, or has no local record
+	CodeRefOverwritten   = "ref.overwritten"       // the agent overwrote an unresolved local reference; blocks nothing
+	CodeUnrecognized     = "write.unrecognized"    // a change may be either a late write of the agent or a user's edit
+	CodeFailed           = "system.failed"         // the system keeps failing on the value, the entry or the create
+	codeUnmapped         = "value.unmapped"        // the binding has no mapping for the value
+	CodeTooComplex       = "value.too_complex"     // the text exceeds the limits of conversion
 )
 
 // Codes of the holds of migrations. The hold of a whole row has the field that it waits for as its Subject.

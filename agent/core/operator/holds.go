@@ -90,7 +90,7 @@ func choose(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) (r effect.Com
 			r = effect.Refuse(effect.RefusedNoHold, refusal)
 		}
 		return r, err
-	case h.Code != model.CodeFor(e.Choice):
+	case !h.Offers(e.Choice):
 		return effect.Refuse(effect.RefusedNoHold, "the inbox item offers no such choice"), nil
 	case e.Choice.IsSide():
 		return r, approve(t, h, e, model.KeyItem(h.Key))
@@ -102,14 +102,14 @@ func choose(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) (r effect.Com
 	return r, err
 }
 
-// approve stores the operator's approval for the hold of an unlinked record, and closes the hold. It queues the given work item,
+// approve stores the operator's approval for a hold, and closes the hold. It queues the given work item,
 // whose next attempt will find the approval.
 func approve(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand, it model.Item) error {
-	approval := model.Decision{Kind: model.Approved, Code: h.Code, Version: h.Version, AtMillis: t.Now, Choice: e.Choice, By: e.By}
+	approval := model.Decision{Field: h.Field, Kind: model.Approved, Code: h.Code, Version: h.Version, AtMillis: t.Now, Choice: e.Choice, By: e.By}
 	if err := waits.Decide(t, h.System, h.Record, approval); err != nil {
 		return err
 	}
-	if err := waits.CloseHold(t, h.System, h.Record, ""); err != nil {
+	if err := waits.CloseHold(t, h.System, h.Record, h.Field); err != nil {
 		return err
 	}
 	return waits.EnqueueNow(t, h.System, it)
@@ -213,8 +213,8 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	if h.Code == model.CodeEntryKeptElsewhere {
 		return nil
 	}
-	// The local record still has withdrawn text. The hold ends only when a read no longer shows that text.
-	if h.Code == model.CodeEntryNotRemoved && h.Field != "" {
+	// The local record still has withdrawn text, or another value than the other side. The hold ends only when a read shows otherwise.
+	if h.Code == model.CodeEntryNotRemoved && h.Field != "" || h.Code == model.CodeInitialMismatch {
 		return waits.EnqueueKey(t, e.System, h.Key)
 	}
 	if err := waits.CloseForRetry(t, &h); err != nil {

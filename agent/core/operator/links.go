@@ -149,7 +149,7 @@ func makeLink(t *txn.Txn, e event.LinkCommand, id crdt.RecordID) error {
 	if err := erasure.Release(t, e.System, e.Key); err != nil {
 		return err
 	}
-	if err := links.ClearUnlink(t, e.System, e.Key); err != nil {
+	if err := readmit(t, e.System, e.Key); err != nil {
 		return err
 	}
 	if err := links.Emit(t, e.System, sh); err != nil {
@@ -255,7 +255,7 @@ func HandlePair(t *txn.Txn, e event.PairCommand) error {
 		})
 	}
 	return pipeline.RunWithEntries(t, e.System, e.Record, func(p *entries.Planner) {
-		p.SetRegister(p.Key(crdt.CutoffField(t.Config.Site, e.System)), entries.CutoffValue(p, e))
+		entries.SetCutoff(p, cmp.Or(e.SinceMillis, t.Now))
 	})
 }
 
@@ -300,7 +300,7 @@ func adoptPair(t *txn.Txn, e event.PairCommand) error {
 		if err := shadow.PutUnlinked(t.Tx, side.system, e.Record, shadow.Unlinked{Key: side.key}); err != nil {
 			return err
 		}
-		if err := links.ClearUnlink(t, side.system, side.key); err != nil {
+		if err := readmit(t, side.system, side.key); err != nil {
 			return err
 		}
 	}
@@ -328,6 +328,13 @@ func HandleExclude(t *txn.Txn, e event.ExcludeCommand) error {
 	if linked {
 		return nil
 	}
+	if e.Problem != "" {
+		h := model.Hold{System: e.System, Record: t.RecordID(e.System, e.Key), Key: e.Key, Number: e.Number, Outgoing: true}
+		h.Code, h.Message = model.CodePairFailed, e.Problem
+		if err := waits.OpenHold(t, h); err != nil {
+			return err
+		}
+	}
 	sh, err := t.LoadShadow(e.System, e.Record)
 	if err != nil {
 		return err
@@ -342,6 +349,14 @@ func HandleExclude(t *txn.Txn, e event.ExcludeCommand) error {
 		e.Record = links.UnlinkMarkerID(t, e.System, e.Key)
 	}
 	return links.EmitUnlink(t, e.System, e.Record, e.Key)
+}
+
+// readmit lets a local record sync again that was unlinked or excluded.
+func readmit(t *txn.Txn, system string, key connectors.Key) error {
+	if err := waits.CloseHoldWithCode(t, system, t.RecordID(system, key), model.CodePairFailed); err != nil {
+		return err
+	}
+	return links.ClearUnlink(t, system, key)
 }
 
 // HandleSyncRequested selects a local record for sharing and enqueues its read.
@@ -378,7 +393,7 @@ func shareAgain(t *txn.Txn, system string, key connectors.Key) error {
 	case err != nil:
 		return err
 	case sh == nil:
-		return links.ClearUnlink(t, system, key)
+		return readmit(t, system, key)
 	case sh.State() != shadow.Synced:
 		return nil
 	}

@@ -48,7 +48,7 @@ func syncNewColumn(p *FieldPlanner, f crdt.Field, observed model.Tuple, val valu
 		// The pact has only another site's default. If its version had a base, a user would have chosen the value.
 		emitEditOver(p, f, observed, val, want, when)
 		return true
-	case p.Sys.OnInitialSync != "":
+	case p.Sys.OnInitialSync != "", chosenSide(p, f) != "":
 		return false
 	}
 	if needsNoWrite(p, f, shared, observed) {

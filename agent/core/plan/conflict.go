@@ -331,7 +331,7 @@ func resolveConcurrentCreate(p *FieldPlanner, c *Conflict, mine, theirs value.Va
 	case model.InitialSyncLocal:
 		keepReplaced(p, c.Loser.Key.Field, theirs)
 		emitPreferred(p, c, mine, desiredRegister(p, c.Loser.Key.Field).Origin)
-	case model.InitialSyncHold:
+	case model.InitialSyncHold, model.InitialSyncAsk:
 		holdConflict(p, c, model.CodeConflictAsk, "both sides created the record with different values; restore the local value or skip it")
 	default:
 		keepReplaced(p, c.Loser.Key.Field, mine)

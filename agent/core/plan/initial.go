@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -16,8 +17,6 @@ import (
 //
 // val is the pact value of the observed values, and want is the pact's version of f. A shadow is "rebuilding" if it was lost with
 // the store.
-
-const codeInitialMismatch = "initial_sync.mismatch"
 
 func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, val value.Value) {
 	want := desiredRegister(p, f)
@@ -36,7 +35,7 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 		when = EstimateEditTime(p, p.Rec, f, observed, 0)
 	}
 	facts := InitialScalar{
-		Policy: p.Sys.OnInitialSync, Pact: pactValueOf(want), Local: !val.IsNull(),
+		Policy: scalarPolicy(p, f, observed, want), Pact: pactValueOf(want), Local: !val.IsNull(),
 		Newer: !when.At.IsZero() && isAfter(p, when.At, want), ByAgent: writtenByAgent(p, f), NumberOrURL: p.Sys.Binding.UsesNumberOrURL(f),
 		Rebuilt: p.IsRebuilding(), Unpublished: mayBeUnpublishedEdit(p, f, val, when),
 		LocalUnsubscribed: prevails(p, f, observed), PactUnsubscribed: pactPrevails(p, want),
@@ -51,7 +50,7 @@ func (scalar) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, v
 		setUnshared(p, f, observed, p.VersionOf(&want.Register), shadow.UnsharedInitial)
 		return
 	}
-	switch facts.Decide() {
+	switch dropChosenSide(p, f); facts.Decide() {
 	case InitialUseLocal:
 		// Unlike replaceShared, this does not keep the pact's value for a restore, because that value is not really lost.
 		if facts.Newer && wasSentBefore(p, f, when) {
@@ -86,7 +85,7 @@ func wasSentBefore(p *FieldPlanner, f crdt.Field, when EditTime) bool {
 }
 
 func holdMismatch(p *FieldPlanner, f crdt.Field) {
-	holdLocalEdit(p, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip to use the shared value", false)
+	holdLocalEdit(p, f, model.CodeInitialMismatch, "the two sides have different values at initial sync; choose a side, or make them equal", false)
 }
 
 // replaceShared emits a local value over the version in r, which the local user has never seen. It keeps the replaced value, so
@@ -112,21 +111,21 @@ func (element) initialSync(p *FieldPlanner, f crdt.Field, observed model.Tuple, 
 	if !bothFilled {
 		// A mismatch that is already held stays held, even if a set has since become empty, for example by this agent's write.
 		h, _ := fieldHold(p, f)
-		bothFilled = h.Code == codeInitialMismatch
+		bothFilled = h.Code == model.CodeInitialMismatch || chosenSide(p, f) != ""
 	}
 	hasShadow := p.Shadow.Fields.Has(f)
 	last, changed := lastChangeOf(p, f)
 	facts := InitialElement{
-		Policy: p.Sys.OnInitialSync, Local: !val.IsNull(), Registered: !want.IsZero(),
+		Policy: cmp.Or(chosenSide(p, f), p.Sys.OnInitialSync), Local: !val.IsNull(), Registered: !want.IsZero(),
 		Newer:      changed && !last.Actor.Self && last.New.Equal(observed.Get(last.Field)) && isAfter(p, last.At, want),
 		BothFilled: bothFilled, SetSynced: synced && !hasShadow, Rebuilt: p.IsRebuilding(),
 	}
-	switch facts.Decide() {
+	switch dropChosenSide(p, f); facts.Decide() {
 	case InitialUseLocal:
 		emitEditOver(p, f, observed, val, want, when)
 		return
 	case InitialHold:
-		holdLocalEdit(p, f, codeInitialMismatch, "only one side's set has this element at initial sync; make the sets equal, or skip to use the shared set", false)
+		holdLocalEdit(p, f, model.CodeInitialMismatch, "only one side's set has this element at initial sync; choose a side, or make the sets equal", false)
 		return
 	case InitialRemove:
 		// Only a version can be written to the system, so the element gets a version that says that it is absent.

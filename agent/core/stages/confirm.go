@@ -125,11 +125,10 @@ func resetRecreatedShadow(p *confirmation) {
 		if !complete || was == "" || was.Equal(observed) && !written {
 			continue
 		}
-		policyDecides := p.Sys.OnInitialSync != "" && p.Sys.OnInitialSync != model.InitialSyncNewest
 		switch val, problem := b.Get(f, observed); {
 		case p.NewLink.Revived && !model.IsCounter(p.Pact, f):
 			// revive emits this field.
-		case problem == nil && val.IsNull(), policyDecides:
+		case problem == nil && val.IsNull(), p.Sys.OnInitialSync.IsChosen():
 			p.EditShadow().Fields.Delete(f)
 			if written {
 				in.Fields.Delete(f)

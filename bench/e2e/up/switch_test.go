@@ -36,6 +36,8 @@ type switchover struct {
 	*testing.T
 	desk, team      *day.Company
 	tickets, issues []connectors.Key // of the pairs
+	// answers has the action for each code that an inbox must have after the start.
+	answers map[string]string
 }
 
 func newSwitchover(t *testing.T) *switchover {
@@ -89,7 +91,6 @@ func (s *switchover) contents(c *day.Company) []day.Ticket {
 // end up with the given numbers of records.
 func (s *switchover) wantSynced(tickets, issues int, agents ...*instance) {
 	s.Helper()
-	time.Sleep(time.Second) // Zendesk's times have whole seconds
 	for i := range s.tickets {
 		must(s, s.desk.System.Comment(s.Context(), s.tickets[i], "New question", false))
 		must(s, s.team.System.Comment(s.Context(), s.issues[i], "New answer", false))
@@ -112,10 +113,30 @@ func (s *switchover) wantSynced(tickets, issues int, agents ...*instance) {
 	}
 	rig.Within(s, 2*time.Minute, "the new comments", check)
 	for _, in := range agents {
+		in.answer(s.answers)
 		in.Entente("verify")
 		must(s, in.CheckInbox())
 	}
 	must(s, check())
+	if len(s.answers) > 0 {
+		s.Errorf("no inbox has asked for %v", s.answers)
+	}
+}
+
+// answer resolves the inbox's items that have one of the codes, and removes those codes from answers.
+func (in *instance) answer(answers map[string]string) {
+	items, err := in.API().Inbox(in.t.Context())
+	must(in.t, err)
+	var codes []string
+	for _, item := range items {
+		if action := answers[item.Code]; action != "" {
+			in.Entente("inbox", "resolve", item.Id, action)
+			codes = append(codes, item.Code)
+		}
+	}
+	for _, code := range codes {
+		delete(answers, code)
+	}
 }
 
 // upload posts a file to a page, and returns the answer.
@@ -203,6 +224,7 @@ func TestSwitchByFileSurvivesACrash(t *testing.T) {
 		return nil
 	})
 	wantText(t, in.submit(matchPage, page), "/syncs/desk-team")
+	s.answers = map[string]string{"link.pair_failed": "acknowledge"}
 	s.wantSynced(6, 7, in)
 
 	// The running sync links a corrected pair.
@@ -241,6 +263,29 @@ func TestSwitchWithOneCommand(t *testing.T) {
 	s.wantSynced(1, 1, in)
 }
 
+func TestSwitchLosesNoCommentAndDoublesNoTicket(t *testing.T) {
+	s := newSwitchover(t)
+	s.addPair("Crash", "", exalateByline)
+	in := s.prepare("--no-start", "--template", "mirror")
+	list := fmt.Sprintf("%s,OPS-1\n", s.tickets[0])
+	counted := in.upload(matchPage, list)
+
+	s.addPair("Hang", "", exalateByline) // the old tool is still running
+	wantText(t, in.submit(matchPage, counted), "data-form-error")
+	time.Sleep(3 * time.Second) // it stops, and Zendesk's times have whole seconds
+	late := []string{"Any news?", "Fixed."}
+	must(t, errors.Join(s.desk.System.Comment(t.Context(), s.tickets[0], late[0], false), s.team.System.Comment(t.Context(), s.issues[0], late[1], false)))
+	wantText(t, in.submit(matchPage, in.upload(matchPage, list+fmt.Sprintf("%s,OPS-2\n", s.tickets[1]))), "/syncs/desk-team")
+	s.wantSynced(2, 2, in)
+	for _, c := range []*day.Company{s.desk, s.team} {
+		for _, text := range late {
+			if all := fmt.Sprint(s.contents(c)); strings.Count(all, text) != 1 {
+				t.Errorf("%s must have %q once: %s", c.Name, text, all)
+			}
+		}
+	}
+}
+
 // The numbers of the lines are also those of other customers' tickets.
 func TestSwitchByAListWithNumberedLines(t *testing.T) {
 	s := newSwitchover(t)
@@ -265,6 +310,7 @@ func TestSwitchByAListWithNumberedLines(t *testing.T) {
 	in.Write("pairs.csv", unicodeText)
 	wantText(t, in.Entente("record", "link", "--system", "team", "--pairs", "pairs.csv"), "column 3 (Jira) for team", "column 2 (Zendesk) for desk", `"Complaint 1"`, `"Hang"`)
 	in.Entente(create...)
+	s.answers = map[string]string{"initial_sync.mismatch": "mine"} // the titles
 	s.wantSynced(4, 4, in)
 	for i, title := range []string{"Invoice", "Password"} {
 		if fields, err := s.desk.System.Fields(t.Context(), others[i]); err != nil || fields["title"] != title {
@@ -307,5 +353,6 @@ func TestSwitchWithAPartner(t *testing.T) {
 		return nil
 	})
 	wantText(t, globex.submit(page, counts), "/syncs/"+sync)
-	s.wantSynced(3, 3, acme, globex)
+	s.answers = map[string]string{"initial_sync.mismatch": "theirs"} // the footers
+	s.wantSynced(3, 3, globex, acme)
 }

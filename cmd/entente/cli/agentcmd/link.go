@@ -39,7 +39,7 @@ func newLink() *cobra.Command {
 	var pairs pairLinker
 	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_LINK, "link [RECORD LOCAL]", "Link existing records, one by one or in bulk",
 		`Link a shared record to an existing local record, so that they sync with each other. Nothing is created or
-deleted. The binding's on_initial_sync setting decides fields that differ. To reverse it, use entente record
+deleted. The preview shows the fields that would be overwritten. To reverse it, use entente record
 unlink.`)
 	c.Long += "\nLOCAL is the number or key of the local record." +
 		"\nWith --follow, RECORD is the number or URL in the developers' system. Any number of local records can follow it.\n" +

@@ -21,8 +21,8 @@ import (
 const linkPairsHelp = `
 
 With --pairs or --match-field, link many records that another tool has synced, without creating anything. Do that before the sync
-starts. The file is CSV, with the numbers, URLs or IDs of a pair on each line, and a header that names the two systems. Existing
-comments and attachments are not copied again. --export prints such a file. See
+starts. The file is CSV, with the numbers, URLs or IDs of a pair on each line, and a header that names the two systems. Entente
+copies only the comments and files that were added after the other tool's last copy. --export prints such a file. See
 ` + render.RepositoryURL + `docs/manual/06-existing-records.md for the steps.`
 
 // pairLinker holds the flags of the bulk form of entente record link.
@@ -37,7 +37,7 @@ func (p *pairLinker) addFlags(c *cobra.Command) {
 	flags.StringVar(&p.file, "pairs", "", "CSV file of pairs to link")
 	flags.StringVar(&p.req.Field, "match-field", "", "local field that holds the partner's number or URL")
 	flags.StringVar(&p.req.Partner, "partner", "", "site, or site/system, whose numbers the pairs use (default: any)")
-	flags.Var(pastTime(&p.req.Since), "since", "also sync comments and attachments made since this time, such as 2026-03-01T18:00:00Z")
+	flags.Var(pastTime(&p.req.Since), "since", "sync the comments and attachments made since this time, such as 2026-03-01T18:00:00Z (default: since the other tool's last copy)")
 	flags.BoolVar(&p.req.Partial, "partial", false, "link the valid pairs, and keep the local records of the others out of the sync")
 	flags.BoolVar(&p.export, "export", false, "print the linked pairs as CSV, in the form that --pairs takes")
 }
@@ -160,7 +160,7 @@ func writePairs(w *render.Text, agent *Session, file string, resp *adminv1.LinkP
 			note += fmt.Sprintf(" (%s:%d)", file, r.Pair.Line)
 		case r.Code != "":
 		case len(r.ChangedFields) > 0:
-			note = "differs in " + strings.Join(r.ChangedFields, ", ") + "; on_initial_sync decides"
+			note = "differs in " + strings.Join(r.ChangedFields, ", ") + "; that waits in the inbox, unless the rules decide"
 		default:
 			continue
 		}

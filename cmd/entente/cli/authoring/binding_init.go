@@ -151,7 +151,7 @@ func newBindingInit() *cobra.Command {
 		"with --new-pact for a database, declare a foreign key that has no constraint as `TABLE.COLUMN=TABLE`; leave the last part empty if the column is none; may be repeated")
 	flags.StringVar(&f.Existing, "existing", "", ExistingUsage)
 	flags.StringSliceVar(&f.LinkBy, "link-by", nil, "with --existing link, the pact fields that must be equal (default: the primary key or number)")
-	flags.StringVar(&f.OnInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: hold for rows with a primary key, otherwise newest)")
+	flags.StringVar(&f.OnInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: the differences wait in the inbox)")
 	flags.StringVar(&f.File, "save", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
 	flags.BoolVar(&f.force, "force", false, "overwrite existing files")
 	flags.BoolP("yes", "y", false, "do not ask for confirmation after a warning, such as that another pact syncs the same records")

@@ -106,7 +106,7 @@ func existingControl(s *display.Sync, proposal *adminv1.Proposal, hasKey, isChat
 		now.Label, now.Help = "Post them all now", "Each becomes a message."
 		later.Label, later.Help = "Post each when it changes", "Nothing is posted right now."
 	case hasKey:
-		now.Label, now.Help = "Sync them now", "Those that both sides have are matched."
+		now.Label, now.Help = "Sync them now", "Those that both sides have are matched. Different values wait in the inbox, unless a field syncs one way."
 		later.Label = "Sync each when it changes"
 	case sharing == 0:
 		later.Label, later.Help = "Start fresh", "Nothing was synced between them before."
