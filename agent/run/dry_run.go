@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
-// DryRun finds out what a new sync would make of one record. It runs the core on a store in memory, and a write changes
+// DryRun finds out what a new sync would make of one record, or of the existing records. It runs the core on a store in memory, and a write changes
 // only a record in memory. So it cannot see a value that a system would refuse, or fill in by itself.
 type DryRun struct {
 	// Config has one pact, and its systems with their bindings. Their objects are asked only for their capabilities.
@@ -27,6 +27,8 @@ type DryRun struct {
 	Schemas map[string]*connectors.Schema
 	// Fetch reads the record, or one that it refers to. The result is not modified.
 	Fetch func(system string, key connectors.Key) (connectors.Record, error)
+	// Existing has the records with which Start begins, by system. Fetch must find them too.
+	Existing map[string][]connectors.Record
 
 	// The other exported fields are the results of Share.
 
@@ -45,9 +47,8 @@ type DryRun struct {
 	written map[[2]string]connectors.Record // by system and key
 }
 
-// Share shares a record as if an operator had asked for that, and sets the results. It can be called once.
-func (d *DryRun) Share(system string, key connectors.Key) error {
-	d.Config.SetDefaults()
+// run runs the sync, and then calls inspect with its store.
+func (d *DryRun) run(inspect func(store.Tx, *model.Config) error, requests ...event.Event) error {
 	db := store.NewMemory()
 	set, err := LoadSystems(&d.Config, db)
 	if err != nil {
@@ -62,10 +63,19 @@ func (d *DryRun) Share(system string, key connectors.Key) error {
 		s.OnExisting = "" // the user answers that question at the start
 		cfg.Systems[name] = s
 	}
+	startMillis := d.Config.Now().UnixMilli()
 	return db.Update(func(tx store.Tx) error {
-		if d.Ops, err = core.DryRunShare(tx, cfg, d, event.SyncRequested{NowMillis: d.Config.Now().UnixMilli(), System: system, Key: key}); err != nil {
+		if d.Ops, err = core.DryRunSync(tx, cfg, d, startMillis, requests...); err != nil {
 			return err
 		}
+		return inspect(tx, cfg)
+	})
+}
+
+// Share shares a record as if an operator had asked for that, and sets the results. It can be called once.
+func (d *DryRun) Share(system string, key connectors.Key) error {
+	d.Config.SetDefaults()
+	return d.run(func(tx store.Tx, cfg *model.Config) (err error) {
 		d.ID, _, _ = shadow.ByKey(tx, system, key) // a store in memory does not fail
 		for name := range cfg.Systems {
 			holds, _ := waits.HoldsOfRecord(tx, name, d.ID)
@@ -78,7 +88,12 @@ func (d *DryRun) Share(system string, key connectors.Key) error {
 		}
 		d.Entries, err = shadow.LoadEntries(tx, system, d.ID)
 		return err
-	})
+	}, event.SyncRequested{NowMillis: d.Config.Now().UnixMilli(), System: system, Key: key})
+}
+
+// List implements core.DryRunSystems.
+func (d *DryRun) List(system string) []connectors.Item {
+	return lists.Map(d.Existing[system], func(r connectors.Record) connectors.Item { return connectors.Item{Key: r.Key, Revision: r.Revision} })
 }
 
 // Read implements core.DryRunSystems.

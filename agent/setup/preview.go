@@ -111,6 +111,9 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		}
 	}
 	s.noteCalls(ctx, starting)
+	if len(starting) == len(s.bindingsOfPact()) {
+		s.planExisting(ctx, starting)
+	}
 	resp.Warnings, resp.Notes = lists.SortedSet(resp.Warnings), append(resp.Notes, pairs.notes(len(p.Members) > 1)...)
 	if p.Table != nil && slices.ContainsFunc(headers, func(h *binding.Header) bool { return files.AwaitStart[h.System()] }) {
 		resp.Notes = append(resp.Notes, "Rows sync one by one, so a reader of the other database can briefly see part of a transaction.")

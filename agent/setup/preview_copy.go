@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/run"
-	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/agent/setup/fieldtable"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -208,15 +207,10 @@ func (p *copyPreview) system(name string) *sampledSystem {
 
 // share takes an example through a dry run of the whole sync.
 func (p *copyPreview) share(ctx context.Context, e example) error {
+	p.dryRun = p.newDryRun(p.systems)
 	d := &p.dryRun
-	d.Config, d.Schemas = spec.Config{Site: p.files.Site, Name: p.files.Agent, Pacts: []*pact.Pact{p.terms}}, map[string]*connectors.Schema{}
-	for _, s := range p.systems {
-		b := s.Binding
-		if p.preview.NotSelected && s == e.system {
-			b = binding.WithoutMatch(b)
-		}
-		d.Config.Systems = append(d.Config.Systems, spec.System{Name: s.System(), Connection: s.Connection(), Connector: p.specOf(b), Object: s.object, Binding: b})
-		d.Schemas[s.System()] = &s.schema
+	if p.preview.NotSelected {
+		d.Config.Systems[slices.Index(p.systems, e.system)].Binding = binding.WithoutMatch(e.system.Binding)
 	}
 	d.Fetch = func(name string, key connectors.Key) (connectors.Record, error) {
 		return p.readRecord(ctx, p.system(name), key, p.system(name).selection)

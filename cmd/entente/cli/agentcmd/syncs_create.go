@@ -147,6 +147,7 @@ func (f *syncCreation) run(c *Session, args []string) error {
 	}
 	counts := lists.Map(display.DescribeCounts(s, preview), render.Printable)
 	result, next := map[string]string{"name": s.Name, "title": s.Title()}, c.CommandLine("sync show", s.Name)
+	printExisting(c, s, preview.ExistingPlan)
 	if f.noStart {
 		if err := f.runTrial(c, s); err != nil { // it only says that it needs a running sync
 			return err
@@ -155,6 +156,12 @@ func (f *syncCreation) run(c *Session, args []string) error {
 	}
 	if err := confirmSize(c, s, preview.Load); err != nil {
 		return err
+	}
+	// A script has chosen the direction with its template.
+	if preview.ExistingPlan.GetOverwritten() > 0 && render.CanAsk(c.Command) {
+		if err := render.Confirm(c.Command, "Start, and overwrite these values?"); err != nil {
+			return err
+		}
 	}
 	if f.pairs != "" {
 		if err := linkBeforeStart(c, s, f.pairs); err != nil {

@@ -43,6 +43,7 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /setup/progress", p.progress)
 	site.HandlePage("/setup/match", p.match)
 	site.HandlePage("/setup/trial", p.trial)
+	site.Handle("GET /setup/overwrites.csv", p.ifPossible(p.exportOverwrites))
 	site.Handle("POST /setup/answer", p.storeAnswer)
 	site.Handle("POST /setup/discard", p.discard)
 }

@@ -19,6 +19,9 @@ const (
 	existingMatch = "match"
 )
 
+// shownOverwrites limits the overwrites on the page. The file has all of them.
+const shownOverwrites = 5
+
 // startBar is the end of the preview: how many records the sync covers, what to do with those that exist, and the
 // button that starts the sync.
 type startBar struct {
@@ -28,6 +31,9 @@ type startBar struct {
 	Trigger string
 	// Existing has no options if no answer would make a difference.
 	Existing web.Field
+	// Plan says what becomes of the records that both sides have, or is "". Overwrites has the first rows of display.OverwriteRows.
+	Plan       string
+	Overwrites [][]string
 	// Estimate is the time and space of the first load, if tables have rows.
 	Estimate string
 	// Invites is the partner who gets a code after the start, or "".
@@ -53,6 +59,8 @@ func (p *pages) newStartBar(r *web.Request, s *display.Sync) (*startBar, error) 
 	if len(s.Sides)+len(s.Partners) == 1 {
 		bar.Invites = cmp.Or(r.Query("partner"), "your partner")
 	}
+	bar.Plan, bar.Overwrites = display.DescribeExisting(s, proposal.ExistingPlan), display.OverwriteRows(s, proposal.ExistingPlan)
+	bar.Overwrites = bar.Overwrites[:min(len(bar.Overwrites), shownOverwrites)]
 	if proposal.Load != nil {
 		bar.Estimate = admin.DescribeEstimate(proposal.Load)
 	}
@@ -129,6 +137,22 @@ func existingControl(s *display.Sync, proposal *adminv1.Proposal, hasKey, isChat
 		control.Value = control.Options[len(control.Options)-1].Value
 	}
 	return control
+}
+
+// OverwriteHeader returns the headings for Overwrites.
+func (*startBar) OverwriteHeader() []string { return display.OverwriteHeader() }
+
+// exportOverwrites returns the values that the start of a sync would overwrite, as a file.
+func (p *pages) exportOverwrites(r *web.Request) (web.Response, error) {
+	s, err := display.FindSync(r.Ctx, p.api, r.Query("sync"))
+	if err != nil {
+		return nil, err
+	}
+	proposal, err := p.api.ProposeChange(r.Ctx, &adminv1.SyncChange{Pact: s.Name, Sample: true})
+	if err != nil {
+		return nil, err
+	}
+	return web.CSV("overwrites.csv", slices.Insert(display.OverwriteRows(s, proposal.ExistingPlan), 0, display.OverwriteHeader())), nil
 }
 
 // IsBlocked reports whether the sync cannot be started, because its rules have an error.

@@ -14,33 +14,34 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// This file shows what sharing one record would do, before a sync has started. It runs the real core, and plays the parts of the
+// This file shows what a sync would do, before it has started. It runs the real core, and plays the parts of the
 // driver and the hub.
 
-// dryRunTime is how far the clock of DryRunShare advances at most. It covers the time for which a new file waits for its comment.
+// dryRunTime is how far the clock of DryRunSync advances at most. It covers the time for which a new file waits for its comment.
 const dryRunTime = model.FileWait + time.Minute
 
-// DryRunSystems stands in for the systems in [DryRunShare].
+// DryRunSystems stands in for the systems in [DryRunSync].
 type DryRunSystems interface {
+	// List returns the records that the agent is to find by itself.
+	List(system string) []connectors.Item
 	// Read returns a record with the effects of the writes so far.
 	Read(system string, key connectors.Key) (connectors.Record, error)
 	// Write pretends to perform a write. It returns the record as it would be afterward.
 	Write(w *effect.Write) (connectors.Receipt, *connectors.Record)
 }
 
-// DryRunShare starts a new agent on the empty store tx, shares the record that req names, and steps until nothing is left to do.
-// It plays a hub that accepts every op, and returns those ops.
+// DryRunSync starts a new agent on the empty store tx, passes it the listing of each system and then the requests, and steps until
+// nothing is left to do. cfg has one pact. DryRunSync plays a hub that accepts every op, and returns those ops.
 //
-// Every listing is empty, so the agent sees only the records that it asks for. No file is downloaded. A failed read ends the run
-// with its error, unless the record was merely not found.
-func DryRunShare(tx store.Tx, cfg *model.Config, systems DryRunSystems, req event.SyncRequested) ([]crdt.Op, error) {
-	now, wake := req.NowMillis, int64(math.MaxInt64)
-	events := []event.Event{event.Opened{NowMillis: now}, event.Handshake{NowMillis: now, Pact: cfg.PactOf(req.System).Name, Epoch: 1}}
-	for _, system := range cfg.SystemNames() {
-		events = append(events, event.Listed{NowMillis: now, System: system})
+// No file is downloaded. A failed read ends the run with its error, unless the record was merely not found.
+func DryRunSync(tx store.Tx, cfg *model.Config, systems DryRunSystems, startMillis int64, requests ...event.Event) ([]crdt.Op, error) {
+	now, wake, names := startMillis, int64(math.MaxInt64), cfg.SystemNames()
+	events := []event.Event{event.Opened{NowMillis: now}, event.Handshake{NowMillis: now, Pact: cfg.PactOf(names[0]).Name, Epoch: 1}}
+	for _, system := range names {
+		events = append(events, event.Listed{NowMillis: now, System: system, Items: systems.List(system)})
 	}
 	hub := dryRunHub{tx: tx}
-	for events = append(events, req); len(events) > 0; events = events[1:] {
+	for events = append(events, requests...); len(events) > 0; events = events[1:] {
 		effects, err := Step(tx, cfg, events[0])
 		if err != nil {
 			return nil, err
@@ -62,7 +63,7 @@ func DryRunShare(tx store.Tx, cfg *model.Config, systems DryRunSystems, req even
 			events = append(events, answers...)
 		}
 		// If this was the last event, the clock jumps to the next time at which the core has asked to be woken.
-		if len(events) == 1 && wake <= req.NowMillis+dryRunTime.Milliseconds() {
+		if len(events) == 1 && wake <= startMillis+dryRunTime.Milliseconds() {
 			events, now, wake = append(events, event.Woken{NowMillis: wake}), wake, math.MaxInt64
 		}
 	}
