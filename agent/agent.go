@@ -73,6 +73,7 @@ type Agent struct {
 	status    *service.StatusService
 	metrics   *metrics.Metrics
 	activity  *health.Activity
+	inbox     *service.InboxService
 	api       *admin.API
 	records   *service.RecordService
 	plans     *service.BindingService
@@ -227,6 +228,9 @@ func (a *Agent) metricsStatus() (*metrics.Status, error) {
 		return nil, err
 	}
 	status := &metrics.Status{Agent: agent}
+	if status.Inbox, err = a.inbox.ItemsFor(agent); err != nil {
+		return nil, err
+	}
 	return status, a.store.View(func(tx store.Tx) (err error) {
 		status.Holds, err = waits.CountAlertingBySystem(tx)
 		return err

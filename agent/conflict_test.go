@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt/crdttest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func TestConflictsArePaged(t *testing.T) {
@@ -44,6 +45,10 @@ func TestConflictsArePaged(t *testing.T) {
 	if err != nil || len(items) != 1 || items[0].Field.Name != "title" || items[0].Changes != total || items[0].Since.AsTime().UnixMilli() != 2000 {
 		t.Fatalf("items = %v, %v", items, err)
 	}
+	if status, err := a.Status(t.Context()); err != nil || !problem.NeedsAction(status.Problems) || status.Problems[0].Count != total {
+		t.Errorf("the inbox needs a person, but the problems are %v, %v", status.GetProblems(), err)
+	}
+	a.wantMetrics(`entente_agent_inbox_items{kind="conflict",pact="tickets"} 1`)
 	seen := map[string]bool{}
 	for req, more := (&adminv1.GetInboxItemRequest{Id: all[0].Item, PageSize: adminrpc.MaxPageSize}), true; more; more = req.PageToken != "" {
 		page, err := a.GetInboxItem(t.Context(), req)

@@ -22,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // retry retries the items with a code, or only the named records of them.
@@ -250,7 +251,9 @@ func TestDeletedStatusNeedsAPersonAtOnce(t *testing.T) {
 	key := desk.Create("ana", map[string]value.Value{"title": value.Text("printer"), "status": value.Text("done")}, time.Time{})
 	a := start(t, c)
 	a.waitUntilIdle(1)
-	for message, want := range map[string]int{"the issue is locked": 0, "the value is not one of the field's options": 1} {
+	for want, statuses := range [][]string{{"open", "done"}, {"open"}} {
+		const message = "it was refused"
+		a.agent.systems.Running["desk"].Schema.Store(&connectors.Schema{Fields: []connectors.FieldSchema{{Name: "status", Kind: connectors.FieldEnum, Values: statuses}}})
 		err := a.agent.store.Update(func(tx store.Tx) error {
 			record, _, err := shadow.ByKey(tx, "desk", key)
 			if err != nil {
@@ -269,9 +272,12 @@ func TestDeletedStatusNeedsAPersonAtOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the inbox for "+message, func() bool {
+		eventually(t, "the inbox for "+strings.Join(statuses, ", "), func() bool {
 			resp, err := a.ListInbox(t.Context(), &adminv1.ListInboxRequest{})
 			return err == nil && len(lists.FilterBy(resp.Items, (*adminv1.InboxItem).GetKind, adminv1.InboxItem_KIND_CHANGE)) == want
+		})
+		a.waitFor("a status that agrees with the inbox", func(s *adminv1.AgentStatus) bool {
+			return problem.NeedsAction(s.Problems) == (want > 0) && int(s.Systems[0].Delayed) == 1-want
 		})
 		if holds, err := a.Holds(t.Context(), nil); err != nil || len(holds) != 1 || holds[0].Quiet != (want == 0) {
 			t.Errorf("%s: holds = %v, %v", message, holds, err)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
 	"github.com/entente-sync/entente/crdt/value"
@@ -65,6 +66,8 @@ func TestRecordsAreFoundByEitherSidesNumber(t *testing.T) {
 		{crdt.LinkField("globex", "snow"), value.Null(), adminv1.SystemCopy_STOP_OUT_OF_SCOPE},
 		{crdt.LinkField("globex", "snow"), value.Text("7"), adminv1.SystemCopy_STOP_UNSPECIFIED},
 		{crdt.AbsenceField("globex", "snow"), value.Map(map[string]value.Value{"merged": value.Bool(false)}), adminv1.SystemCopy_STOP_MISSING},
+		{crdt.AbsenceField("globex", "snow"), model.Ending{}.Value(), adminv1.SystemCopy_STOP_UNLINKED},
+		{crdt.AbsenceField("globex", "snow"), model.Ending{Closed: true}.Value(), adminv1.SystemCopy_STOP_CLOSED},
 		{crdt.AbsenceField("globex", "snow"), value.Null(), adminv1.SystemCopy_STOP_UNSPECIFIED},
 	} {
 		op := crdttest.Op(crdt.StampOf(int64(2000+i), 0), "globex", crdt.Seq(i+3), "")

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/connectors"
@@ -24,6 +25,7 @@ func (a *Agent) buildServices() {
 	a.status = &service.StatusService{
 		Env: env, Software: c.Software, ConfigFile: c.File, Webhooks: a.webhooks, Activity: a.activity, CertificateExpiry: c.FirstExpiry,
 		Summaries: &service.Summaries{Env: env, Interval: c.AttestationInterval}, Reports: a.reports, Health: c.Hooks.Health, ResumedAll: c.Hooks.ResumedAll,
+		Dismissals: health.LoadDismissals(c.Dir, c.Log),
 	}
 	inUse := map[string]bool{}
 	for _, config := range c.Systems {
@@ -40,6 +42,7 @@ func (a *Agent) buildServices() {
 	a.plans = &service.BindingService{Env: env, LoadSchema: a.systems.LoadSchema, Status: a.status.Status}
 	rules := editor.New(env, a.systems, bindingfile.Log{AgentFile: c.File, Dir: c.Dir})
 	scans := &service.ScanService{Env: env, Plans: a.plans, Uncompared: a.systems.Uncompared}
+	a.inbox = &service.InboxService{Env: env, Status: a.status, Records: a.records, Scans: scans, Choices: rules.ValueChoices}
 	a.api = &admin.API{
 		ActivityServiceClient: a.status,
 		AgentServiceClient:    a.status,
@@ -50,7 +53,7 @@ func (a *Agent) buildServices() {
 		ErasureServiceClient:  &service.ErasureService{Env: env},
 		HistoryServiceClient:  &service.HistoryService{Env: env, Summaries: a.status.Summaries},
 		HoldServiceClient:     &service.HoldService{Env: env},
-		InboxServiceClient:    &service.InboxService{Env: env, Status: a.status, Records: a.records, Scans: scans, Choices: rules.ValueChoices},
+		InboxServiceClient:    a.inbox,
 		MappingServiceClient:  rules,
 		PersonServiceClient:   &service.PeopleService{Env: env},
 		RecordServiceClient:   a.records,

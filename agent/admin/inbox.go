@@ -47,6 +47,7 @@ const (
 	Replace     = adminv1.InboxAction_INBOX_ACTION_REPLACE
 	Secret      = adminv1.InboxAction_INBOX_ACTION_SECRET
 	Repair      = adminv1.InboxAction_INBOX_ACTION_REPAIR
+	Dismiss     = adminv1.InboxAction_INBOX_ACTION_DISMISS
 )
 
 const actionPrefix = "INBOX_ACTION_"
@@ -87,11 +88,14 @@ func ItemIDOf(p *adminv1.Problem) string {
 	return ItemID(p.Code, p.Subject, p.Instance)
 }
 
-// IsInInbox reports whether the inbox lists a problem. A pause and an unfinished setup are states that a person has
-// chosen, and the recovery file is only a reminder.
+// IsInInbox reports whether the inbox lists a problem. A pause and an unfinished setup are states that a person has chosen.
 func IsInInbox(p *adminv1.Problem) bool {
-	return p.Code == CodeConflictsOpen ||
-		p.Severity >= problem.Warning && p.Code != CodeSystemPaused && p.Code != CodeSetupUnfinished && p.Code != CodeRecoveryFile
+	return p.Dismissible || p.Severity >= problem.Warning && p.Code != CodeSystemPaused && p.Code != CodeSetupUnfinished
+}
+
+// IsToDo reports whether an item is a thing to do at some time. The inbox lists it, but it counts as no fault.
+func IsToDo(item *adminv1.InboxItem) bool {
+	return item.Severity == adminv1.InboxItem_SEVERITY_NONE && slices.Contains(item.Actions, Dismiss)
 }
 
 // ProblemItem returns a problem in the form of an inbox item, with only the facts that the problem itself has.
@@ -99,6 +103,10 @@ func ProblemItem(p *adminv1.Problem) *adminv1.InboxItem {
 	item := &adminv1.InboxItem{
 		Id: ItemIDOf(p), Kind: adminv1.InboxItem_KIND_PROBLEM, Severity: adminv1.InboxItem_SEVERITY_NONE, Code: p.Code, Pacts: p.Pacts, Since: p.Since,
 		Records: p.Count, Changes: p.Count, Subject: p.Subject, Instance: p.Instance, Message: p.Message, Remedy: p.Remedy, Command: p.Command,
+		Cause: p.Cause, Step: p.Step,
+	}
+	if p.Dismissible {
+		item.Actions = []adminv1.InboxAction{Dismiss}
 	}
 	switch p.Severity {
 	case problem.Critical:
@@ -109,10 +117,10 @@ func ProblemItem(p *adminv1.Problem) *adminv1.InboxItem {
 	return item
 }
 
-// Inbox returns the items that need a person.
+// Inbox returns the items that need a person, without the things to do; see [IsToDo].
 func (a *API) Inbox(ctx context.Context) ([]*adminv1.InboxItem, error) {
 	resp, err := a.ListInbox(ctx, &adminv1.ListInboxRequest{})
-	return resp.GetItems(), err
+	return lists.Without(resp.GetItems(), IsToDo), err
 }
 
 // FindItems returns the items that have name as their ID or as their code. all is as in adminv1.ListInboxRequest.

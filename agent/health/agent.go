@@ -39,6 +39,7 @@ type rating struct {
 	severity           adminv1.Problem_Severity
 	grace              time.Duration
 	blocking, announce bool
+	dismissible        bool
 	remedy             string
 }
 
@@ -59,9 +60,14 @@ var ratings = map[string]rating{
 	admin.CodeWebhookDeleting: {severity: problem.Info},
 	admin.CodeWebhookLeft:     {severity: problem.Warning},
 
-	"pact.member_gone":    {severity: problem.Info, announce: true},
+	admin.CodeBackupLocal:        {severity: problem.Info, dismissible: true},
+	admin.CodeNotificationFailed: {severity: problem.Warning, grace: delayGrace, remedy: "Correct the destination. The message is sent again."},
+
+	admin.CodeInvited:     {severity: problem.Info},
+	admin.CodeOwnProposal: {severity: problem.Info},
+	admin.CodeMemberGone:  {severity: problem.Info, announce: true},
 	"pact.agents_changed": {severity: problem.Info, announce: true},
-	"pact.removed":        {severity: problem.Info, announce: true},
+	admin.CodeRemoved:     {severity: problem.Info, announce: true},
 	"pact.keys":           {severity: problem.Warning, grace: delayGrace},
 	"pact.upload":         {severity: problem.Warning, grace: delayGrace},
 	"pact.suspended":      {severity: problem.Critical},
@@ -78,8 +84,12 @@ func (l *list) addReports() {
 	for _, p := range clone(l.Reports) {
 		r, known := ratings[p.Code]
 		switch {
-		case p.Code == admin.CodeSystemStopped && p.Instance == PactIsOver:
-			r = rating{severity: problem.Info}
+		case p.Code == admin.CodeBackupLocal && !l.hasLinks(): // there is nothing to lose yet
+			continue
+		case p.Step.GetEnds():
+			r = rating{severity: problem.Warning, dismissible: true, remedy: "The records stay in your systems. Dismiss this in the inbox, or remove the sync."}
+		case p.Code == admin.CodeSystemStopped && (p.Instance == PactIsOver || p.Instance == WaitsForPact && l.awaitsPartner(p.Pacts)):
+			r = rating{severity: problem.Info, blocking: p.Instance == WaitsForPact}
 		case p.Code == admin.CodeSystemStopped && p.Instance == WaitsForPact && !l.runsAny(p.Pacts):
 			r.severity, r.grace = problem.Warning, setupGrace
 		case p.Code == string(wire.ReasonPactNotListed) && p.Blocking:
@@ -88,8 +98,21 @@ func (l *list) addReports() {
 			r.severity = cmp.Or(p.Severity, problem.Warning)
 		}
 		p.Severity, p.Announce, p.Blocking, p.Remedy = r.severity, r.announce, p.Blocking || r.blocking, cmp.Or(p.Remedy, r.remedy)
+		p.Dismissible = p.Dismissible || r.dismissible
 		l.addAfter(r.grace, p)
 	}
+}
+
+// hasLinks reports whether a running system has a linked record.
+func (l *list) hasLinks() bool {
+	return slices.ContainsFunc(l.Status.Systems, func(s *adminv1.SystemStatus) bool { return s.Linked > 0 })
+}
+
+// awaitsPartner reports whether one of the pacts is not active yet, and has an invitation, which explains the wait.
+func (l *list) awaitsPartner(pacts []string) bool {
+	return !l.runsAny(pacts) && slices.ContainsFunc(l.Reports, func(p *adminv1.Problem) bool {
+		return (p.Code == admin.CodeInvited || p.Code == string(wire.ReasonInviteExpired)) && slices.Contains(pacts, p.Subject)
+	})
 }
 
 // runsAny reports whether one of the pacts is active.

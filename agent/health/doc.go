@@ -4,6 +4,9 @@
 // Problems is a pure function. To report something new, add the fact to AgentStatus or Facts, add a
 // rule to the file of its subject, a row to the table test, and the code to codes.txt.
 //
+// A person can dismiss a problem that is only news or advice, such as a partner's rejection. [Dismissals] remembers that,
+// and Problems then leaves the problem out, so that it leaves every surface at once.
+//
 // Within agent, it may import admin/..., binding/..., core/..., driver/... and store/....
 //
 // # Lag

@@ -1,8 +1,10 @@
 package health
 
 import (
+	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -42,6 +44,10 @@ type Facts struct {
 	Hubs    map[string]uplink.Status
 	Systems map[string]System
 	Holds   []Holds
+	// Undecided counts, by pact, the open conflicts that this site can decide and has not decided yet.
+	Undecided map[string]uint32
+	// Dismissed has the inbox IDs of the problems that a person has dismissed.
+	Dismissed []string
 	// Reports are what other parts of the agent have found, such as a rejected file or a notice about a pact.
 	// They have no severity yet.
 	Reports []*adminv1.Problem
@@ -69,6 +75,8 @@ type System struct {
 	// Outage is why the system counts as down, WriteFailure the last error if all recent writes have
 	// failed, and Hidden why the account cannot see comments or files. Each may be nil.
 	Outage, WriteFailure, Hidden error
+	// HiddenRows says why the account may see only some of a table's rows, and how to change that.
+	HiddenRows []string
 	// LastProgress is when a change was last read or written.
 	LastProgress time.Time
 	// LiveAge is how long the oldest edit that is not part of a backfill has waited.
@@ -118,6 +126,7 @@ func Problems(f *Facts) []*adminv1.Problem {
 		l.addHolds()
 		l.addPacts()
 	}
+	l.all = slices.DeleteFunc(l.all, func(p *adminv1.Problem) bool { return p.Dismissible && slices.Contains(f.Dismissed, admin.ItemIDOf(p)) })
 	problem.Sort(l.all)
 	return l.all
 }

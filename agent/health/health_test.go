@@ -3,6 +3,7 @@ package health_test
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/goldentest"
@@ -94,6 +96,46 @@ func (a *agent) disconnect(why string) { a.hub = uplink.Status{Problem: why} }
 
 func (a *agent) report(code, instance string) {
 	a.Reports = append(a.Reports, &adminv1.Problem{Code: code, Instance: instance, Pacts: []string{"tickets"}, Message: "reported"})
+}
+
+func (a *agent) conflict(open, undecided uint32) {
+	a.pact.Conflicts, a.Undecided = open, map[string]uint32{"tickets": undecided}
+}
+
+func (a *agent) reportEnd() {
+	a.report(admin.CodeMemberGone, "globex 2")
+	a.Reports[0].Step = &adminv1.PartnerStep{Site: "globex", Ends: true}
+}
+
+func TestOnlyADismissibleProblemLeavesTheListAndStaysAway(t *testing.T) {
+	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
+	change := func(a *agent) {
+		a.reportEnd()
+		a.report(admin.CodeConfigRejected, "")
+		a.Dismissed = health.LoadDismissals(dir, log).IDs()
+	}
+	before := run(0, change)
+	for _, p := range before {
+		if err := health.LoadDismissals(dir, log).Add(admin.ItemIDOf(p)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if after := run(0, change); len(before) != 2 || summarize(after) != "warning config.rejected" {
+		t.Errorf("got %v, and after dismissing all %v", before, after)
+	}
+}
+
+func TestOnlyAMissingTableIsAdvisedToFollow(t *testing.T) {
+	for failure, want := range map[*connectors.Error]bool{
+		sqlkit.MissingTable("it is gone"): true, sqlkit.Misconfigured("the publication does not exist"): false,
+	} {
+		p := run(time.Minute, func(a *agent) {
+			a.system.PollFailure, a.desk.Warnings = failure, []string{"new table" + tables.FollowAdvice}
+		})[0]
+		if slices.Contains(p.Command, "--follow") != want || p.Cause != failure.Message || !slices.Equal(p.Systems, []string{"desk"}) {
+			t.Errorf("%s: got %v", failure.Message, p)
+		}
+	}
 }
 
 func TestABreakageIsOneProblemWithItsCauseWithinThreeMinutes(t *testing.T) {
@@ -191,13 +233,17 @@ func TestABreakageIsOneProblemWithItsCauseWithinThreeMinutes(t *testing.T) {
 			a.desk.ActiveBrakes = []string{"restored"}
 			a.Status.Systems = append(a.Status.Systems, &adminv1.SystemStatus{System: "b", Pact: "tickets", LastPoll: a.now, ActiveBrakes: a.desk.ActiveBrakes})
 		}, "warning brake.restored", "desk, b"},
-		"conflicts in tables": {func(a *agent) { a.desk.Table, a.pact.Conflicts = true, 3 }, "warning conflict.open", "3 open conflicts"},
-		"forgotten pause":     {func(a *agent) { a.desk.Pause = &adminv1.Pause{Since: began, By: "bob"}; a.wait(4) }, "warning system.paused", "by bob"},
-		"system's clock":      {func(a *agent) { a.system.ClockAhead = -time.Hour }, "warning clock.skew", "1h0m0s behind"},
-		"hub's clock":         {func(a *agent) { a.hub.ClockAhead = time.Hour }, "warning clock.skew", "the hub"},
-		"invalid reload":      {func(a *agent) { a.report(admin.CodeConfigRejected, "") }, "warning config.rejected", "reported"},
-		"outdated binding":    {func(a *agent) { a.report(admin.CodeSystemStopped, health.WaitsForPact) }, "critical system.stopped", "reported"},
-		"removed binding":     {func(a *agent) { a.Status.Systems = nil }, "warning binding.none", "tickets"},
+		"conflicts in tables":        {func(a *agent) { a.desk.Table = true; a.conflict(3, 3) }, "warning conflict.open", "3 open conflicts"},
+		"conflicts in tickets":       {func(a *agent) { a.conflict(3, 2) }, "warning conflict.open", "2 open conflicts"},
+		"row security":               {func(a *agent) { a.system.HiddenRows = []string{"row security applies"} }, "warning system.hidden_rows", "row security"},
+		"failing destination":        {func(a *agent) { a.report(admin.CodeNotificationFailed, "slack") }, "warning notification.failed", "reported"},
+		"partner has ended the sync": {func(a *agent) { a.reportEnd() }, "warning pact.member_gone", "reported"},
+		"forgotten pause":            {func(a *agent) { a.desk.Pause = &adminv1.Pause{Since: began, By: "bob"}; a.wait(4) }, "warning system.paused", "by bob"},
+		"system's clock":             {func(a *agent) { a.system.ClockAhead = -time.Hour }, "warning clock.skew", "1h0m0s behind"},
+		"hub's clock":                {func(a *agent) { a.hub.ClockAhead = time.Hour }, "warning clock.skew", "the hub"},
+		"invalid reload":             {func(a *agent) { a.report(admin.CodeConfigRejected, "") }, "warning config.rejected", "reported"},
+		"outdated binding":           {func(a *agent) { a.report(admin.CodeSystemStopped, health.WaitsForPact) }, "critical system.stopped", "reported"},
+		"removed binding":            {func(a *agent) { a.Status.Systems = nil }, "warning binding.none", "tickets"},
 		"alarm": {func(a *agent) {
 			a.pact.Alarms = []*adminv1.FeedAlarm{{Code: "feed.withheld", Message: "withheld"}}
 		}, "critical feed.withheld", "withheld"},
@@ -225,15 +271,22 @@ func TestAnOrdinaryWaitIsVisibleAndGreen(t *testing.T) {
 		change   func(*agent)
 		want     string
 	}{
-		"idle":            {time.Hour, func(*agent) {}, ""},
-		"new session":     {0, func(a *agent) { a.Status.Hub.LastContact = nil }, ""},
-		"one failed poll": {10 * time.Second, func(a *agent) { a.system.PollFailure = fault(connectors.ClassUnavailable, "") }, "info system.unavailable"},
-		"election":        {10 * time.Second, func(a *agent) { a.disconnect("leader.lost") }, "info agent.hub_unreachable"},
-		"partner restart": {50 * time.Second, func(a *agent) { a.pact.Partners[0].Connected = false }, "info partner.offline"},
-		"conflicts":       {time.Hour, func(a *agent) { a.pact.Conflicts = 3 }, "info conflict.open"},
-		"burst":           {9 * time.Minute, func(a *agent) { a.wait(100); a.desk.LastWrite = a.now }, "info system.slow"},
-		"long feed":       {time.Hour, func(a *agent) { a.feed.Cursor, a.feed.Head = crdt.Offset(a.elapsed.Seconds()), 1e6 }, "info feed.behind"},
-		"hub's rate":      {time.Hour, func(a *agent) { a.feed.Delayed = wire.ReasonQuotaOps }, "info quota.ops"},
+		"idle":                     {time.Hour, func(*agent) {}, ""},
+		"new session":              {0, func(a *agent) { a.Status.Hub.LastContact = nil }, ""},
+		"one failed poll":          {10 * time.Second, func(a *agent) { a.system.PollFailure = fault(connectors.ClassUnavailable, "") }, "info system.unavailable"},
+		"election":                 {10 * time.Second, func(a *agent) { a.disconnect("leader.lost") }, "info agent.hub_unreachable"},
+		"partner restart":          {50 * time.Second, func(a *agent) { a.pact.Partners[0].Connected = false }, "info partner.offline"},
+		"local backups":            {time.Hour, func(a *agent) { a.desk.Linked = 1; a.report(admin.CodeBackupLocal, "") }, "info backup.local_only"},
+		"local backups of nothing": {time.Hour, func(a *agent) { a.report(admin.CodeBackupLocal, "") }, ""},
+		"partner that takes days": {time.Hour, func(a *agent) {
+			a.Status.Pacts, a.Status.Systems, a.Status.StoppedSystems = nil, nil, a.Status.Systems
+			a.report(admin.CodeSystemStopped, health.WaitsForPact)
+			a.Reports = append(a.Reports, &adminv1.Problem{Code: admin.CodeInvited, Subject: "tickets"})
+		}, "info system.stopped, info pact.invited"},
+		"conflicts that a partner decides": {time.Hour, func(a *agent) { a.pact.Conflicts = 3 }, "info conflict.open"},
+		"burst":                            {9 * time.Minute, func(a *agent) { a.wait(100); a.desk.LastWrite = a.now }, "info system.slow"},
+		"long feed":                        {time.Hour, func(a *agent) { a.feed.Cursor, a.feed.Head = crdt.Offset(a.elapsed.Seconds()), 1e6 }, "info feed.behind"},
+		"hub's rate":                       {time.Hour, func(a *agent) { a.feed.Delayed = wire.ReasonQuotaOps }, "info quota.ops"},
 		"old failure beside scheduled work": {9 * time.Minute, func(a *agent) {
 			a.desk.PendingReads, a.desk.LastFailure = 1, &adminv1.CallFailure{At: began, Code: "system.unavailable"}
 		}, "info system.unavailable"},

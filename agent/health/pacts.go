@@ -44,19 +44,21 @@ func (l *list) addPacts() {
 	}
 }
 
-// addConflicts lists the open conflicts of a pact. People see a replaced edit in their ticket, but an application has
-// committed its write and relies on it, so conflicts in tables are a warning.
+// addConflicts lists the open conflicts of a pact. They are a warning while the inbox asks for a decision.
 func (l *list) addConflicts(pact *adminv1.PactStatus) {
 	if pact.Conflicts == 0 {
 		return
 	}
 	p := &adminv1.Problem{
-		Code: admin.CodeConflictsOpen, Severity: problem.Info, Count: pact.Conflicts, Message: admin.Count(pact.Conflicts, "open conflict"),
-		Remedy: "Both sides changed the same field. One value won, and you can keep it or restore the other.", Command: []string{"inbox", "--kind", "conflict"},
+		Code: admin.CodeConflictsOpen, Severity: problem.Info, Count: pact.Conflicts, Command: []string{"inbox", "--kind", "conflict"},
+		Remedy: "Both sides changed the same field. One value won, and you can keep it or restore the other.",
 	}
+	if n := l.Undecided[pact.Pact]; n > 0 {
+		p.Severity, p.Count = problem.Warning, n
+	}
+	p.Message = admin.Count(p.Count, "open conflict")
 	systems := lists.FilterBy(l.Status.Systems, (*adminv1.SystemStatus).GetPact, pact.Pact)
 	if len(systems) > 0 && !lists.ContainsBy(systems, (*adminv1.SystemStatus).GetTable, false) {
-		p.Severity = problem.Warning
 		p.Remedy = "Both sides changed the same value, and one write replaced the other. Keep or restore each value. " +
 			"If the column adds up, as a balance does, correct it, and set the sync up again with that column marked as a number that adds up."
 	}

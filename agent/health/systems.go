@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
@@ -120,7 +121,10 @@ func (l *list) addShared(label string, grace time.Duration, p *adminv1.Problem) 
 	}
 	l.all = l.all[:len(l.all)-1]
 	first.Severity, first.Blocking = max(first.Severity, p.Severity), first.Blocking || p.Blocking
-	first.Pacts = lists.SortedSet(append(first.Pacts, p.Pacts...))
+	first.Pacts, first.Systems = lists.SortedSet(append(first.Pacts, p.Pacts...)), append(first.Systems, p.Systems...)
+	if first.Cause != p.Cause { // the message has the first
+		first.Cause = ""
+	}
 	if first.Count++; first.Count <= 1+maxNamed {
 		first.Message += "; also " + label
 	}
@@ -149,7 +153,9 @@ func isMisconfigured(e *connectors.Error) bool {
 
 // addFailure lists that a system cannot be read or written, and returns whether it has.
 func (l *list) addFailure(s *adminv1.SystemStatus, facts *System) bool {
-	p := &adminv1.Problem{Severity: problem.Critical, Subject: s.Connection, Instance: "read", Pacts: []string{s.Pact}, Command: []string{"doctor"}}
+	p := &adminv1.Problem{
+		Severity: problem.Critical, Subject: s.Connection, Instance: "read", Pacts: []string{s.Pact}, Systems: []string{s.System}, Command: []string{"doctor"},
+	}
 	var err error
 	switch {
 	case facts.PollFailure != nil:
@@ -166,9 +172,9 @@ func (l *list) addFailure(s *adminv1.SystemStatus, facts *System) bool {
 	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Hint != "" {
 		p.Remedy = "Next step: " + strings.TrimSuffix(e.Hint, ".") + "." + keepsTrying
 		if isMisconfigured(e) {
-			p.Code, p.Message = admin.CodeSystemWarning, "it cannot sync until it is changed"
+			p.Code, p.Message, p.Cause = admin.CodeSystemWarning, "it cannot sync until it is changed", e.Message
 		}
-		if strings.Contains(e.Message, "does not exist") && l.hasDrifted(s) {
+		if sqlkit.IsMissingTable(e) && l.hasDrifted(s) {
 			adviseFollowing(p)
 		}
 	}
@@ -378,6 +384,12 @@ func (l *list) addMisfits(s *adminv1.SystemStatus, facts *System) {
 		l.add(aboutSystem(s, &adminv1.Problem{
 			Code: admin.CodeEntriesHidden, Severity: problem.Warning, Message: fmt.Sprintf("comments or files are hidden from the account and are not synced: %v", facts.Hidden),
 			Remedy: "Grant the account the permission. Then verify the system, to find the entries that were missed.", Command: []string{"doctor"},
+		}))
+	}
+	if len(facts.HiddenRows) > 0 {
+		l.add(aboutSystem(s, &adminv1.Problem{
+			Code: admin.CodeRowsHidden, Severity: problem.Warning, Dismissible: true, Message: strings.Join(facts.HiddenRows, "; "),
+			Remedy: "If the policies are meant to limit what is shared, dismiss this in the inbox.",
 		}))
 	}
 	for i, warning := range s.Warnings {

@@ -132,7 +132,7 @@ func removeCommand(v *ledger.Version, key ledger.PublicKey) string {
 
 // reportVersion reports the changes of members and agents that this agent has not signed.
 func (r *replica) reportVersion(previous, v *ledger.Version) {
-	number := v.Pact.Version
+	number, departure := v.Pact.Version, stepOf(v)
 	switch {
 	case v.SignedBy(r.self):
 		return
@@ -140,7 +140,8 @@ func (r *replica) reportVersion(previous, v *ledger.Version) {
 		r.raise(codeRemoved, fmt.Sprint(number), "the partners have replaced this installation's keys in version %d, and another installation now acts for your side; if you did not ask for that, tell them and the hub's operator", number)
 		return
 	case !v.Lists(r.self):
-		r.report(codeRemoved, fmt.Sprint(number), "this installation is no longer in the sync since version %d, proposed by %s; synced records stay in your systems", number, v.Proposer)
+		departure.Ends = v.Proposer != r.self.Site
+		r.reportStep(departure, codeRemoved, fmt.Sprint(number), "this installation is no longer in the sync since version %d, proposed by %s; synced records stay in your systems", number, v.Proposer)
 		return
 	}
 	for _, site := range previous.Pact.Members {
@@ -148,11 +149,12 @@ func (r *replica) reportVersion(previous, v *ledger.Version) {
 		if v.Pact.Ended() {
 			consequence = "the sync has ended, and can be removed"
 		}
+		departure.Site, departure.Ends = site, v.Pact.Ended() && site == v.Proposer
 		switch {
 		case hasLeft(previous, v, site):
-			r.report(codeMemberGone, subject, "%s has left in version %d; %s", site, number, consequence)
+			r.reportStep(departure, codeMemberGone, subject, "%s has left in version %d; %s", site, number, consequence)
 		case !v.Pact.IsMember(site):
-			r.report(codeMemberGone, subject, "%s was removed in version %d; %s", site, number, consequence)
+			r.reportStep(departure, codeMemberGone, subject, "%s was removed in version %d; %s", site, number, consequence)
 		case !slices.Equal(previous.AgentsOf(site), v.AgentsOf(site)):
 			r.report(codeAgentsChanged, subject, "the installations of %s have changed in version %d; compare their fingerprints with that partner", site, number)
 		}
@@ -183,7 +185,7 @@ func (r *replica) auditPending() {
 		if x := v.Rejection; x != nil && r.markAudited(x.Signer, "rejection", v.Hash.String()) {
 			r.log(x.Signer.Name(), "sync version rejected", x.Reason, "version", v.Pact.Version, "hash", v.Hash, "signed", formatTime(x.AtMillis))
 			if v.SignedBy(r.self) {
-				r.report(ledger.ErrRejected.Error(), v.Hash.String(), "%s has rejected version %d (%s)", x.Signer.Site, v.Pact.Version, v.Hash)
+				r.reportStep(rejectionOf(r.chain.Active(), v), ledger.ErrRejected.Error(), v.Hash.String(), "%s has rejected version %d (%s)", x.Signer.Site, v.Pact.Version, v.Hash)
 			}
 		}
 	}

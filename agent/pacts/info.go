@@ -74,6 +74,7 @@ func (r *replica) info(withHistory bool) *adminv1.PactInfo {
 	if active := r.chain.Active(); active != nil {
 		info.Active = r.versionInfo(active)
 	}
+	info.Ending = endingOf(r).info()
 	if withHistory {
 		info.History = lists.Map(r.chain.Versions, r.versionInfo)
 	}

@@ -8,7 +8,9 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/wire"
@@ -16,10 +18,10 @@ import (
 
 // Codes of notices, besides those of packages ledger and wire.
 const (
-	codeProposal       = "pact.proposal"
-	codeMemberGone     = "pact.member_gone"
+	codeProposal       = admin.CodeProposal
+	codeMemberGone     = admin.CodeMemberGone
 	codeAgentsChanged  = "pact.agents_changed"
-	codeRemoved        = "pact.removed"
+	codeRemoved        = admin.CodeRemoved
 	codeRevoked        = "pact.revoked"
 	codeNoConsent      = "pact.no_consent"
 	codeRemovalDropped = "pact.removal_dropped"
@@ -34,7 +36,7 @@ const (
 )
 
 const (
-	// reportLifetime is how long a past event stays among the notices.
+	// reportLifetime is how long a past event stays among the notices, unless it has ended the pact.
 	reportLifetime = 7 * 24 * time.Hour
 	maxReports     = 64
 )
@@ -45,8 +47,23 @@ type notice struct {
 	Subject string `json:"subject,omitempty"` // distinguishes notices with the same code
 	Message string `json:"message"`
 	Alarm   bool   `json:"alarm,omitempty"`
+	// Step is zero unless the notice is about a step of a partner.
+	Step step `json:"step,omitzero"`
 	// isProblem means that the agent is not ready. It is never set in a report.
 	isProblem bool
+}
+
+// problem returns the notice of a pact as a report for the agent's list of problems.
+func (n *notice) problem(pact crdt.Pact) *adminv1.Problem {
+	name := string(pact)
+	p := &adminv1.Problem{
+		Code: n.Code, Subject: name, Instance: n.Subject, Pacts: []string{name}, Blocking: n.isProblem, Step: n.Step.info(),
+		Message: "sync " + name + ": " + n.Message, Command: []string{"sync", "show", name},
+		// The rejection of a proposal is past. That of this site's acceptance, which has no subject, lasts until it leaves.
+		Dismissible: n.Code == ledger.ErrRejected.Error() && n.Subject != "",
+	}
+	p.Since = p.Step.GetAt()
+	return p
 }
 
 // report is a notice about a past event.
@@ -66,6 +83,13 @@ func (r *replica) report(code, subject, format string, args ...any) bool {
 	}
 	r.Reports = append(r.Reports, report{notice{Code: code, Subject: subject, Message: printable(fmt.Sprintf(format, args...))}, r.now})
 	return true
+}
+
+// reportStep is like report for the step of a partner.
+func (r *replica) reportStep(s step, code, subject, format string, args ...any) {
+	if r.report(code, subject, format, args...) {
+		r.Reports[len(r.Reports)-1].Step = s
+	}
 }
 
 // dismiss removes the reports that match, and returns whether there were any.
@@ -101,6 +125,12 @@ func (l *noticeList) add(code, subject, format string, args ...any) {
 	*l = append(*l, notice{Code: code, Subject: subject, Message: printable(fmt.Sprintf(format, args...))})
 }
 
+// addStep is like add for the step of a partner.
+func (l *noticeList) addStep(s step, code, subject, format string, args ...any) {
+	l.add(code, subject, format, args...)
+	(*l)[len(*l)-1].Step = s
+}
+
 // findNotices returns the reports, and the notices about the present state.
 func (r *replica) findNotices() []notice {
 	var all noticeList
@@ -116,12 +146,13 @@ func (r *replica) findNotices() []notice {
 	}
 	for _, own := range r.Invitations {
 		if _, inv := r.withInvitation(own); inv != nil && own.Confirmed == nil && r.now > inv.ExpiresMillis {
-			all.add(string(wire.ReasonInviteExpired), invitationName(inv.ID), "the invitation of %s expired at %s; invite it again, or cancel the invitation", inv.Site, formatTime(inv.ExpiresMillis))
+			all.addStep(step{Site: inv.Site, AtMillis: inv.ExpiresMillis}, string(wire.ReasonInviteExpired), invitationName(inv.ID),
+				"the invitation of %s expired at %s; invite it again, or cancel the invitation", inv.Site, formatTime(inv.ExpiresMillis))
 		}
 	}
 	for _, v := range r.current().Proposals {
 		if r.needsAcceptance(v) {
-			all.add(codeProposal, v.Hash.String(), "version %d (%s), proposed by %s, needs your answer; review it, then accept or reject it",
+			all.addStep(stepOf(v), codeProposal, v.Hash.String(), "version %d (%s), proposed by %s, needs your answer; review it, then accept or reject it",
 				v.Pact.Version, v.Hash, v.Proposer)
 		}
 	}

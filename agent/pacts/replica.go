@@ -152,7 +152,7 @@ func (r *replica) advance(next *ledger.Ledger) {
 
 // reconcile derives what follows from the chain, the view, the revocations and the time.
 func (r *replica) reconcile(revocations []wire.Revocation) {
-	r.dismiss(func(p report) bool { return r.now-p.AtMillis > reportLifetime.Milliseconds() })
+	r.dismiss(func(p report) bool { return r.now-p.AtMillis > reportLifetime.Milliseconds() && !p.Step.Ends })
 	if r.viewErr != nil && !r.isEmpty() {
 		e := wire.LedgerError(r.viewErr)
 		if errors.Is(r.viewErr, crdt.ErrNewer) || errors.Is(r.viewErr, pact.ErrNewer) {

@@ -180,25 +180,23 @@ func (s *Service) Ended() map[crdt.Pact][32]byte {
 	return ids
 }
 
-// Problems reports the notices of all pacts, for the agent's list of problems.
+// Problems reports the notices of all pacts and their waits for partners, for the agent's list of problems.
 func (s *Service) Problems() (all []*adminv1.Problem) {
 	for _, r := range s.all() {
-		name := string(r.name)
-		for _, n := range r.notices {
-			all = append(all, &adminv1.Problem{
-				Code: n.Code, Subject: name, Instance: n.Subject, Pacts: []string{name}, Blocking: n.isProblem,
-				Message: "sync " + name + ": " + n.Message, Command: []string{"sync", "show", name},
-			})
+		for _, n := range slices.Concat(r.notices, []notice(waitsOf(r))) {
+			all = append(all, n.problem(r.name))
 		}
 	}
 	return all
 }
 
-// Notices returns a line for each of the Problems that is not blocking.
+// Notices returns a line for each notice that is not blocking.
 func (s *Service) Notices() (lines []string) {
-	for _, p := range s.Problems() {
-		if !p.Blocking {
-			lines = append(lines, p.Code+": "+p.Message)
+	for _, r := range s.all() {
+		for _, n := range r.notices {
+			if p := n.problem(r.name); !p.Blocking {
+				lines = append(lines, p.Code+": "+p.Message)
+			}
 		}
 	}
 	return lines

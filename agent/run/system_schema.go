@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -107,8 +108,8 @@ func (set *Systems) learnValues(ctx context.Context, s *System, rec *connectors.
 	}
 }
 
-// learnFromRejection reloads the schema if the system has rejected a write with a value that may have a new name. The
-// core repeats such a write soon.
+// learnFromRejection reloads the schema if the system has rejected a write with a value that may have a new name, or may be
+// gone. The core repeats such a write soon, and the inbox asks for another value if the schema no longer lists this one.
 func (set *Systems) learnFromRejection(ctx context.Context, s *System, w *connectors.Write) {
 	schema := s.Schema.Load()
 	if schema == nil {
@@ -116,7 +117,7 @@ func (set *Systems) learnFromRejection(ctx context.Context, s *System, w *connec
 	}
 	var suspects []string
 	for _, f := range schema.Fields {
-		if name := w.Fields[f.Name].AsText(); f.ValueIDs[name] != "" {
+		if name := w.Fields[f.Name].AsText(); f.ValueIDs[name] != "" || name != "" && slices.Contains(f.Values, name) {
 			suspects = append(suspects, "rejected "+f.Name+"="+name)
 		}
 	}

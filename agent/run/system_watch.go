@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -139,6 +140,9 @@ func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
 				s.Warnings.Store(new(warnings[bindings[i].System()]))
 			}
 		}
+		if err == nil {
+			findHiddenRows(ctx, systems, set.config.Log)
+		}
 		wait := tablesInterval
 		if err != nil || len(warnings) > 0 {
 			wait = backoff.Next()
@@ -150,6 +154,27 @@ func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
 		}
 		if wait > 0 {
 			backoff.Reset()
+		}
+	}
+}
+
+// A rowHider is a table whose database can hide rows from the account without an error.
+type rowHider interface {
+	// HiddenRows returns one line, with its remedy, for each table of the record that may have hidden rows.
+	HiddenRows(ctx context.Context) ([]string, error)
+}
+
+// findHiddenRows updates the HiddenRows of the systems. After an error, a system keeps its last result.
+func findHiddenRows(ctx context.Context, systems []*System, log *slog.Logger) {
+	for _, s := range systems {
+		table, ok := s.Object.(rowHider)
+		if !ok {
+			continue
+		}
+		if hidden, err := table.HiddenRows(ctx); err != nil {
+			log.Debug("cannot check for hidden rows", "system", s.Name, "error", err)
+		} else {
+			s.HiddenRows.Store(&hidden)
 		}
 	}
 }

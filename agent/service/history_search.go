@@ -35,6 +35,9 @@ func (s *HistoryService) ListRecords(ctx context.Context, req *adminv1.ListRecor
 	if err != nil {
 		return nil, err
 	}
+	if stopped := lists.FilterBy(s.Stopped, (*adminv1.SystemStatus).GetPact, req.Pact); len(stopped) > 0 && s.Pact(crdt.Pact(req.Pact)) == nil {
+		return listStoppedRecords(s.Env, req, stopped, size, position)
+	}
 	if _, err := s.selectPacts(req.Pact); err != nil {
 		return nil, err
 	}

@@ -117,9 +117,12 @@ func Title(t *txn.Txn, p *pact.Pact, key crdt.Key) (string, error) {
 	return "", err
 }
 
+// titleFields are the fields that can name a record, the best first.
+var titleFields = []crdt.Field{"title", "summary", "subject", "name"}
+
 // TitleField returns the field that names a record to users, or "" if there is none.
 func TitleField(p *pact.Pact) crdt.Field {
-	for _, name := range append([]crdt.Field{"title", "summary", "subject", "name"}, p.Key...) {
+	for _, name := range slices.Concat(titleFields, p.Key) {
 		if f, ok := p.Field(name); ok && (f.Type == pact.TypeText || f.Type == pact.TypeEmail) {
 			return name
 		}
@@ -199,13 +202,23 @@ func (s *HistoryService) addStops(tx store.Tx, key crdt.Key, copies []*adminv1.S
 	for i := range registers {
 		r, stop := &registers[i], adminv1.SystemCopy_STOP_OUT_OF_SCOPE
 		site, system, isLink := r.Op.Key.Field.LinkOf()
-		if links.ReportsAbsence(t, r) {
+		ending, ended := model.Ending{}, false
+		if links.IsAbsence(r.Op.Key.Field) {
 			site, system, _ = r.Op.Key.Field.AbsenceOf()
+			ending, ended = model.ParseEnding(t.Open(&r.Op))
+		}
+		switch {
+		case ended && ending.Closed:
+			stop = adminv1.SystemCopy_STOP_CLOSED
+		case ended:
+			stop = adminv1.SystemCopy_STOP_UNLINKED
+		case links.ReportsAbsence(t, r):
 			stop = adminv1.SystemCopy_STOP_MISSING
-		} else if !isLink || !model.IsNullLink(s.Keyring(), r) {
+		case !isLink || !model.IsNullLink(s.Keyring(), r):
 			continue
 		}
-		if p.CheckFeedOp(&r.Op) != "" || s.isOwnSystem(key, site, system) {
+		// The state of an own copy shows all other stops.
+		if p.CheckFeedOp(&r.Op) != "" || s.isOwnSystem(key, site, system) && stop != adminv1.SystemCopy_STOP_CLOSED {
 			continue
 		}
 		if known := lists.Find(copies, func(c *adminv1.SystemCopy) bool { return c.Site == string(site) && c.System == system }); known != nil {

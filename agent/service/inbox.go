@@ -99,6 +99,15 @@ func (s *InboxService) ListInbox(ctx context.Context, req *adminv1.ListInboxRequ
 	})
 }
 
+// ItemsFor returns the items that need a person, given the agent's present status. They have only what a viewer may see.
+func (s *InboxService) ItemsFor(status *adminv1.AgentStatus) ([]*adminv1.InboxItem, error) {
+	entries, err := Read(s.Env, func(tx store.Tx) ([]*inboxEntry, error) {
+		v := &inboxView{Env: s.Env, tx: tx, status: status, readOnly: true, causes: map[causeKey]string{}, unshared: map[string][]string{}}
+		return v.entries(&s.tallies)
+	})
+	return lists.Without(lists.Map(entries, func(e *inboxEntry) *adminv1.InboxItem { return e.InboxItem }), admin.IsToDo), err
+}
+
 func (v *inboxView) entries(cache *tallyCache) ([]*inboxEntry, error) {
 	held, err := v.holdEntries(cache)
 	if err != nil {
@@ -114,7 +123,7 @@ func (v *inboxView) entries(cache *tallyCache) ([]*inboxEntry, error) {
 		return nil, err
 	}
 	all := slices.DeleteFunc(slices.Concat(problems, held, conflicts), func(e *inboxEntry) bool {
-		return !v.all && e.Severity == adminv1.InboxItem_SEVERITY_NONE
+		return !v.all && e.Severity == adminv1.InboxItem_SEVERITY_NONE && !admin.IsToDo(e.InboxItem)
 	})
 	for _, e := range all {
 		e.Site, e.Noun = string(v.Site), cmp.Or(e.Noun, "record")
@@ -175,7 +184,12 @@ func (v *inboxView) problemEntries() (all []*inboxEntry, err error) {
 // addSubject adds the system or the partner that a problem is about. A connection often has the name of its first system.
 func (v *inboxView) addSubject(e *inboxEntry, p *adminv1.Problem) {
 	isSystem := func(s *adminv1.SystemStatus) bool { return s.System == p.Subject }
-	switch system := lists.Find(v.Systems, func(s *System) bool { return s.Connection == p.Subject }); {
+	ofConnection := lists.Filter(v.Systems, func(s *System) bool { return s.Connection == p.Subject })
+	switch system := cmp.Or(ofConnection...); {
+	case len(p.Systems) > 0 && len(p.Systems) < len(ofConnection): // the connection's other systems are well
+		if v.addSystem(e, p.Systems[0]); len(p.Systems) > 1 {
+			e.System.Name = ""
+		}
 	case v.Pact(crdt.Pact(p.Subject)) != nil && !strings.HasPrefix(p.Code, "system.") && v.System(p.Subject) == nil:
 		v.addPact(e, crdt.Pact(p.Subject))
 		if strings.HasPrefix(p.Code, "partner.") {

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -66,20 +67,12 @@ func (v *inboxView) conflictEntries() (all []*inboxEntry, err error) {
 		}
 	}
 	for _, p := range v.Pacts {
-		open, err := localfeed.ListConflicts(v.tx, p.Name)
-		if err != nil {
-			return nil, err
-		}
-		for _, c := range open {
-			if decided, err := v.isDecided(c.Key, c.Loser); err != nil {
-				return nil, err
-			} else if decided {
-				continue
-			}
-			decider := fields.DecidingSite(p.ViewFor(c.Loser.Type), c.Loser.Field, c.LosingSite)
-			if mustAct := decider == "" || decider == v.Site; mustAct || v.all {
+		if err := eachUndecided(v.tx, v.Site, p, func(c localfeed.OpenConflict, mustAct bool) {
+			if mustAct || v.all {
 				add(admin.CodeConflictsOpen, c.Loser, conflictRef{key: c.Key, sinceMillis: c.SinceMillis}, mustAct)
 			}
+		}); err != nil {
+			return nil, err
 		}
 	}
 	for _, system := range v.Systems {
@@ -102,17 +95,36 @@ func (v *inboxView) conflictEntries() (all []*inboxEntry, err error) {
 	return all, nil
 }
 
+// eachUndecided calls fn for each open conflict of p that has not been decided here. mustAct is false if only another site can decide it.
+func eachUndecided(tx store.Tx, site crdt.Site, p *pact.Pact, fn func(c localfeed.OpenConflict, mustAct bool)) error {
+	open, err := localfeed.ListConflicts(tx, p.Name)
+	if err != nil {
+		return err
+	}
+	for _, c := range open {
+		decided, err := isDecided(tx, c.Key, c.Loser)
+		if err != nil {
+			return err
+		}
+		if !decided {
+			decider := fields.DecidingSite(p.ViewFor(c.Loser.Type), c.Loser.Field, c.LosingSite)
+			fn(c, decider == "" || decider == site)
+		}
+	}
+	return nil
+}
+
 // isDecided reports whether the op that closes a conflict of register is in the outbox. The conflict stays open until the
 // hub has that op, but needs nobody.
-func (v *inboxView) isDecided(conflict, register crdt.Key) (bool, error) {
-	if pending, err := outbox.Pending(v.tx, register); err != nil || len(pending) == 0 {
+func isDecided(tx store.Tx, conflict, register crdt.Key) (bool, error) {
+	if pending, err := outbox.Pending(tx, register); err != nil || len(pending) == 0 {
 		return false, err
 	}
-	r, err := localfeed.Register(v.tx, conflict)
+	r, err := localfeed.Register(tx, conflict)
 	if err != nil {
 		return false, err
 	}
-	c, ok, err := fields.DecodeConflict(v.tx, &r)
+	c, ok, err := fields.DecodeConflict(tx, &r)
 	return ok && c.Restoring, err
 }
 

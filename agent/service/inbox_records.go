@@ -24,9 +24,6 @@ import (
 // maxTextRunes limits InboxValue.text.
 const maxTextRunes = 2000
 
-// notAnOption is how connectors refuse a value that their system does not list. The agent's schema may be older than theirs.
-const notAnOption = "the value is not one of the field's"
-
 func clipText(text string) string {
 	if runes := []rune(text); len(runes) > maxTextRunes {
 		return string(runes[:maxTextRunes-1]) + "…"
@@ -290,7 +287,7 @@ func missingOption(system *System, h *model.Hold, shared value.Value) string {
 	written, problem := system.adaptedBinding().Put(h.Field, shared, nil)
 	option, schema := written.Map()[locals[0]].AsText(), localSchema(system, locals[0])
 	isListed := len(schema.Values) == 0 || slices.Contains(schema.Values, option)
-	if problem != nil || option == "" || isListed && !strings.Contains(h.Message, notAnOption) {
+	if problem != nil || option == "" || isListed {
 		return ""
 	}
 	return cmp.Or(schema.ValueLabels[option], option)

@@ -96,6 +96,8 @@ func (r *resolution) run(ctx context.Context) error {
 	case !isOffered || len(r.req.Records) > 0:
 	case action == admin.Approve, action == admin.Reject:
 		return r.resolveBrakes(ctx)
+	case action == admin.Dismiss:
+		return r.dismiss(ctx)
 	case action == admin.Repair:
 		return r.repair(ctx)
 	case action == admin.Retry: // the credentials
@@ -104,6 +106,15 @@ func (r *resolution) run(ctx context.Context) error {
 		return err
 	}
 	return admin.ActionError(r.item.InboxItem, action)
+}
+
+func (r *resolution) dismiss(ctx context.Context) error {
+	if err := r.Status.Dismissals.Add(r.item.Id); err != nil {
+		return fmt.Errorf("the item was not dismissed; check the disk: %w", err)
+	}
+	r.resp.Resolved = 1
+	r.Audit(ctx, "inbox item dismissed", r.req.Reason, "code", r.item.Code, "subject", r.item.Subject)
+	return nil
 }
 
 // read calls use with the view in a new transaction.

@@ -94,6 +94,8 @@ type System struct {
 	LastSentMillis, LastWriteMillis atomic.Int64
 	// Hidden holds health.System.Hidden, or nil.
 	Hidden atomic.Pointer[error]
+	// HiddenRows holds health.System.HiddenRows, or nil.
+	HiddenRows atomic.Pointer[[]string]
 	// Warnings holds SystemStatus.warnings, or nil.
 	Warnings atomic.Pointer[[]string]
 	// EstimatedRows is the size of a table, if its first listing had not ended when the agent started. Otherwise it is 0.

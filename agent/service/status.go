@@ -50,8 +50,9 @@ type StatusService struct {
 	Connections       []ConnectionState
 	ResumedAll        func() // see spec.Hooks
 	// Reports returns health.Facts.Reports.
-	Reports func() []*adminv1.Problem
-	Health  *health.Tracker
+	Reports    func() []*adminv1.Problem
+	Health     *health.Tracker
+	Dismissals *health.Dismissals
 	// EarlierSteps counts the steps of the engines that this process ran before Engine.
 	EarlierSteps uint64
 
@@ -79,7 +80,7 @@ func (s *StatusService) Status() (*adminv1.AgentStatus, error) {
 	reports := s.Reports()
 	status := &adminv1.AgentStatus{
 		Site: string(s.Site), Agent: string(s.Agent), Software: s.Software, ConfigFile: s.ConfigFile,
-		StoppedSystems: s.Stopped, Hub: s.Hubs[0].status(),
+		Hub: s.Hubs[0].status(),
 	}
 	status.FurtherHubs = lists.Map(s.Hubs[1:], (*Hub).status)
 	agent, root, _ := s.CertificateExpiry()
@@ -112,6 +113,9 @@ func (s *StatusService) Status() (*adminv1.AgentStatus, error) {
 			one.Holds = uint32(alerting)
 			status.Systems = append(status.Systems, one)
 		}
+		if status.StoppedSystems, err = countStopped(tx, s.Stopped); err != nil {
+			return err
+		}
 		if err := s.addFirstLoads(tx, status); err != nil {
 			return err
 		}
@@ -124,6 +128,11 @@ func (s *StatusService) Status() (*adminv1.AgentStatus, error) {
 		facts, err := s.facts(tx, status)
 		if err != nil {
 			return err
+		}
+		for _, h := range facts.Holds {
+			if system := lists.FindBy(status.Systems, (*adminv1.SystemStatus).GetSystem, h.System); system != nil {
+				system.Delayed += uint32(h.Pending)
+			}
 		}
 		facts.Reports = append(reports, facts.Reports...)
 		s.Health.Decide(facts)

@@ -8,12 +8,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/health"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/localfeed"
 	"github.com/entente-sync/entente/agent/store/verified"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
@@ -43,7 +45,7 @@ func (s *StatusService) WatchProblems(ctx context.Context) error {
 func (s *StatusService) facts(tx store.Tx, status *adminv1.AgentStatus) (f *health.Facts, err error) {
 	f = &health.Facts{
 		Now: s.Now(), Status: status, Engine: s.engineFacts(),
-		Hubs: map[string]uplink.Status{}, Systems: map[string]health.System{},
+		Hubs: map[string]uplink.Status{}, Systems: map[string]health.System{}, Undecided: map[string]uint32{}, Dismissed: s.Dismissals.IDs(),
 	}
 	_, _, f.CertificateLifetime = s.CertificateExpiry()
 	for _, h := range s.Hubs {
@@ -66,8 +68,15 @@ func (s *StatusService) facts(tx store.Tx, status *adminv1.AgentStatus) (f *heal
 		if wait != nil {
 			f.Reports = append(f.Reports, wait)
 		}
+		if err := eachUndecided(tx, s.Site, p, func(_ localfeed.OpenConflict, mustAct bool) {
+			if mustAct {
+				f.Undecided[string(p.Name)]++
+			}
+		}); err != nil {
+			return nil, err
+		}
 	}
-	f.Holds, err = s.holds.summarize(tx)
+	f.Holds, err = s.holds.summarize(tx, func(h *model.Hold) bool { return s.lacksValue(tx, h) })
 	return f, err
 }
 
@@ -80,6 +89,9 @@ func (s *System) facts(t *txn.Txn, status *adminv1.SystemStatus, outbox uint32) 
 	}
 	if hidden := s.Hidden.Load(); hidden != nil {
 		f.Hidden = *hidden
+	}
+	if hidden := s.HiddenRows.Load(); hidden != nil {
+		f.HiddenRows = *hidden
 	}
 	stopped := status.Pause != nil || f.AwaitStart || f.PollFailure != nil || f.Outage != nil || s.Gate.Failure() != nil
 	if f.Waits, err = s.waits.update(t, status, stopped, outbox); err != nil {
@@ -102,7 +114,8 @@ type holdSummary struct {
 // scanFraction limits the time for scans of holds to 1/scanFraction, unless new causes appear.
 const scanFraction = 200
 
-func (h *holdSummary) summarize(tx store.Tx) (all []health.Holds, err error) {
+// summarize counts the pending holds of a cause as alerting if isHopeless is true for their oldest, as the inbox does.
+func (h *holdSummary) summarize(tx store.Tx, isHopeless func(*model.Hold) bool) (all []health.Holds, err error) {
 	alerting, err := waits.CountAlertingByCause(tx)
 	if err != nil {
 		return nil, err
@@ -122,10 +135,14 @@ func (h *holdSummary) summarize(tx store.Tx) (all []health.Holds, err error) {
 	}
 	for i := range h.groups {
 		g := &h.groups[i]
-		all = append(all, health.Holds{
+		one := health.Holds{
 			System: g.System, Code: g.Code, Cause: g.Cause, Field: string(g.Field), Message: g.Example.Message, Since: time.UnixMilli(g.OldestMillis),
 			Alerting: alerting[g.Cause], Pending: g.Pending, PendingMessage: g.OldestPending.Message, PendingSince: time.UnixMilli(g.OldestPending.SinceMillis),
-		})
+		}
+		if g.Pending > 0 && isHopeless(&g.OldestPending) {
+			one.Alerting, one.Pending = one.Alerting+g.Pending, 0
+		}
+		all = append(all, one)
 	}
 	return all, nil
 }

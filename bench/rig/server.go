@@ -178,13 +178,19 @@ func (s *Server) Try(args ...string) (string, error) {
 // NoItems is a pattern for the output of a list with --json, if the list is empty.
 const NoItems = `(?m)^\[\]$`
 
-// CheckInbox returns an error unless "entente inbox" lists no items with the given flags.
+// CheckInbox returns an error unless "entente inbox" lists no items with the given flags, besides the advice to copy
+// the backups, which every "entente up" has.
 func (s *Server) CheckInbox(flags ...string) error {
 	out, err := s.Exec(s.tb.Context(), append([]string{"inbox", "--json"}, flags...)...)
 	if err != nil {
 		return err
 	}
-	if out != "[]\n" {
+	type item struct{ Code string }
+	var items []item
+	if err := json.Unmarshal([]byte(out), &items); err != nil {
+		return fmt.Errorf("%w in %.6000s", err, out)
+	}
+	if slices.ContainsFunc(items, func(i item) bool { return i.Code != admin.CodeBackupLocal }) {
 		return fmt.Errorf("the inbox has %.6000s", out)
 	}
 	return nil

@@ -34,7 +34,7 @@ type Verification struct {
 	Summary  string
 	// Checked is the number of records that were compared.
 	Checked int
-	// OpenConflicts counts those in syncs of tables. They make the exit code 4.
+	// OpenConflicts counts those that wait for a decision. They make the exit code 4.
 	OpenConflicts int
 	// Differences includes the intended ones, and the converted values.
 	Differences []Difference
@@ -66,7 +66,7 @@ func (s *Server) Verify(args ...string) Verification {
 }
 
 // CheckInSync fails the test unless "entente verify" has records to compare at an agent, and finds them equal: it
-// exits with 0, or with 4 if the test has made conflicts in tables. It logs the intended differences by their kind.
+// exits with 0, or with 4 if the test has made conflicts. It logs the intended differences by their kind.
 func (s *Server) CheckInSync() {
 	s.tb.Helper()
 	began := time.Now()

@@ -109,7 +109,7 @@ func (t *table) view(ctx context.Context, f func(*version)) error {
 func waiting(name, format string, args ...any) error {
 	return &connectors.Error{
 		Class:   connectors.ClassUnavailable,
-		Message: name + " " + fmt.Sprintf(format, args...) + "; the agent waits, and nothing is changed or deleted",
+		Message: name + " " + fmt.Sprintf(format, args...) + "; Entente waits, and nothing is changed or deleted",
 		Hint:    "complete or restore the file; syncing then continues by itself",
 	}
 }

@@ -102,7 +102,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, err
 	}
 	if len(rows) == 0 {
-		return nil, sqlkit.Misconfigured("table %s does not exist; names are case-sensitive", t.scope.Table)
+		return nil, sqlkit.MissingTable("table %s does not exist; names are case-sensitive", t.scope.Table)
 	}
 	r := rows[0]
 	offset := parseTimestamp(r[5]).Sub(sent) - t.Env.Now().Sub(sent)/2

@@ -30,8 +30,11 @@ func (t *table) checkVisible(ctx context.Context, s session, l *layout) error {
 		t.scope.Table, setup.bypassRowSecurity(), t.quoted, setup.role)
 }
 
-// Warnings lists the tables of which the role may see only a part.
-func (t *table) Warnings(ctx context.Context) (warnings []string, _ error) {
+// Warnings returns the HiddenRows.
+func (t *table) Warnings(ctx context.Context) ([]string, error) { return t.HiddenRows(ctx) }
+
+// HiddenRows lists the tables of which the role may see only a part.
+func (t *table) HiddenRows(ctx context.Context) (warnings []string, _ error) {
 	for _, member := range append([]*table{t}, t.children...) {
 		rows, err := t.conn.query(ctx, "SELECT row_security_active($1::text)", member.quoted)
 		if err != nil {

@@ -51,6 +51,7 @@ var labels = map[adminv1.InboxAction]Label{
 	admin.Replace: {"Sync this one instead of {rival}", "{rival} stays in {system}, but stops syncing. This {noun} takes its place and its values.", "This {noun} syncs from now on."},
 	admin.Secret:  {"Save and resume", "", "Saved. {system} is catching up."},
 	admin.Repair:  {"Repair {count}", "{It is/They are} synced again, which can overwrite values on either side.", "Repairing {count}."},
+	admin.Dismiss: {"Dismiss", "", "Dismissed."},
 }
 
 // answers has the wording of Approve and of Reject for each brake.
@@ -163,6 +164,8 @@ func labelTemplate(item *adminv1.InboxItem, action adminv1.InboxAction) Label {
 		return Label{answer[1].Text, answer[1].Warning, "Rejected {changes}."}
 	case migrationLabels[item.Code][action] != Label{}:
 		return migrationLabels[item.Code][action]
+	case action == admin.Dismiss && item.Code == admin.CodeRowsHidden:
+		return Label{"Sync only the visible rows", "Entente no longer warns of the rows that it cannot see in this table.", "Only the visible rows sync."}
 	case action == admin.Retry && item.Kind == adminv1.InboxItem_KIND_CREDENTIALS:
 		return Label{Text: "Try again", Done: "Entente is trying to sign in again."}
 	case action == admin.Retry && item.Code == model.CodeLinkUnreadable && item.Outgoing:

@@ -72,7 +72,8 @@ func Of(item *adminv1.InboxItem) Text {
 	}
 	if slices.Contains(item.Actions, l.first) {
 		text.First = l.first
-	} else if len(item.Actions) > 0 && item.Actions[0] != admin.Acknowledge && item.Kind != adminv1.InboxItem_KIND_APPROVAL { // neither answer is the safe one
+	} else if len(item.Actions) > 0 && item.Actions[0] != admin.Acknowledge && item.Actions[0] != admin.Dismiss &&
+		item.Kind != adminv1.InboxItem_KIND_APPROVAL { // neither answer is the safe one
 		text.First = item.Actions[0]
 	}
 	text.Button = buttonFor(item)
@@ -181,6 +182,15 @@ func variantsOf(item *adminv1.InboxItem) (all []string) {
 	if item.Outgoing {
 		all = append(all, "/out")
 	}
+	if item.Cause != "" {
+		all = append(all, "/cause")
+	}
+	if item.Step.GetEnds() {
+		all = append(all, "/ends")
+	}
+	if item.Step != nil {
+		all = append(all, "/step")
+	}
 	return append(all, "")
 }
 
@@ -233,11 +243,19 @@ func expand(name string, item *adminv1.InboxItem) (text string, isName bool) {
 	case "other":
 		return cmp.Or(item.Other.GetTitle(), "the other side"), item.Other != nil
 	case "partner":
-		site, _, _ := strings.Cut(item.Instance, "/")
-		if item.Code == admin.CodeProposal { // its instance is a hash
-			site = ""
+		if item.Step != nil {
+			return item.Step.Site, true
 		}
+		site, _, _ := strings.Cut(item.Instance, "/")
 		return cmp.Or(item.Other.GetTitle(), site, "a partner"), item.Other != nil || site != ""
+	case "when":
+		return onDay(item.Step), true
+	case "why":
+		return quoteReason(item.Step), true
+	case "proposal":
+		return describeProposal(item.Step), false
+	case "cause":
+		return Excerpt(item.Cause, maxCause), true
 	case "target", "from":
 		if name == "from" && len(item.Values) > 0 { // it only completes the fallback of a value
 			return "", false
@@ -321,8 +339,11 @@ func quoteAll(texts []string) string {
 	return strings.Join(quoted, " and ")
 }
 
-// maxQuoted limits the characters of a value in a headline.
-const maxQuoted = 60
+// These limit the characters of a value and of a cause in a headline.
+const (
+	maxQuoted = 60
+	maxCause  = 160
+)
 
 // Excerpt returns text on one line. It shortens that to at most limit characters, if possible between two words.
 func Excerpt(text string, limit int) string {

@@ -6,6 +6,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -125,5 +128,25 @@ func TestWords(t *testing.T) {
 	file := &adminv1.InboxRecord{Field: &adminv1.InboxField{Type: string(pact.TypeAttachments)}, Waiting: &adminv1.InboxValue{Text: "trace.har", Bytes: 48e6}}
 	if got := Waiting(file); got != "trace.har (48 MB)" {
 		t.Errorf("file = %q", got)
+	}
+}
+
+func TestStepsOfAPartnership(t *testing.T) {
+	at := timestamppb.New(time.Date(2027, time.January, 10, 9, 0, 0, 0, time.UTC))
+	for want, p := range map[string]*adminv1.Problem{
+		"Waiting for Globex to join / It was invited on 10 January, and gets nothing until it accepts.": {Code: admin.CodeInvited, Step: &adminv1.PartnerStep{At: at}},
+		"Globex proposes a change / The sync keeps running until you answer.":                           {Code: admin.CodeProposal, Step: &adminv1.PartnerStep{}},
+		"Globex rejected your change / The sync stays as it is.":                                        {Code: "ledger.rejected", Step: &adminv1.PartnerStep{}},
+		"Globex rejected the field Due date / The sync stays as it is. Reason: “not {now}”": {
+			Code: "ledger.rejected", Step: &adminv1.PartnerStep{Fields: []string{"due_date"}, Reason: "not {now}"},
+		},
+		"Globex ended this sync on 10 January / The records stay in your systems. Reason: “over”": {
+			Code: admin.CodeMemberGone, Step: &adminv1.PartnerStep{At: at, Reason: "over", Ends: true},
+		},
+	} {
+		p.Step.Site = "Globex"
+		if text := OfProblem(p); text.Headline+" / "+text.Effect != want {
+			t.Errorf("got %+v, want %s", text, want)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -77,6 +78,7 @@ var (
 	stepsDesc         = desc("steps_total", "Events that the sync engine has committed.")
 	holdsDesc         = desc("holds", "Holds that need an operator. pact is empty if the system is not running, and so is system for holds of no system.", "pact", "system")
 	holdsByCodeDesc   = desc("holds_by_code", "The same holds, for each error code that has any.", "pact", "system", "code")
+	inboxDesc         = desc("inbox_items", "Items of the inbox that need a person, for each kind that has any. pact is empty for an item that affects several or all.", "pact", "kind")
 	partnerPausedDesc = desc("partner_paused", "1 while the partner has announced a pause.", "pact", "partner")
 	memberLimitDesc   = desc("member_limit_bytes", "This agent's storage limit for another site.", "pact", "site")
 	brakeDesc         = desc("brake_engaged", "1 while a brake is engaged or has waiting changes.", "pact", "system", "kind")
@@ -195,6 +197,7 @@ func collectStatus(out sink, status *Status) {
 		out.gauge(hubDesc, hubConnected(h), cmp.Or(h.GetName(), admin.FirstHub))
 	}
 	collectHolds(out, status.Holds, pactOf)
+	collectInbox(out, status.Inbox)
 	for _, p := range s.Pacts {
 		collectPact(out, p, s.Site)
 	}
@@ -215,6 +218,21 @@ func collectHolds(out sink, holds map[string]map[string]int, pactOf map[string]s
 			total += n
 		}
 		out.gauge(holdsDesc, float64(total), pactOf[system], system)
+	}
+}
+
+// collectInbox counts each item once, so that the sum is the number that the console shows.
+func collectInbox(out sink, items []*adminv1.InboxItem) {
+	counts := map[[2]string]float64{}
+	for _, item := range items {
+		pact := ""
+		if len(item.Pacts) == 1 {
+			pact = item.Pacts[0]
+		}
+		counts[[2]string{pact, strings.ToLower(strings.TrimPrefix(item.Kind.String(), "KIND_"))}]++
+	}
+	for labels, n := range counts {
+		out.gauge(inboxDesc, n, labels[:]...)
 	}
 }
 

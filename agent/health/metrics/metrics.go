@@ -52,6 +52,8 @@ type Status struct {
 	Agent *adminv1.AgentStatus
 	// Holds counts the holds that need an operator, by system and then by code.
 	Holds map[string]map[string]int
+	// Inbox has the items that need a person.
+	Inbox []*adminv1.InboxItem
 }
 
 // Scope names what an agent runs, and thereby the series of its counters.

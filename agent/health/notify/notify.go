@@ -25,6 +25,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin/names"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -54,6 +55,8 @@ type Config struct {
 	Destinations map[string]Sender
 	// Log receives failed deliveries. Nil discards.
 	Log *slog.Logger
+	// Failures learns which destinations fail. It may be nil.
+	Failures *Failures
 }
 
 // agentAPI is the part of admin.API that a watcher uses.
@@ -77,6 +80,7 @@ func Run(ctx context.Context, c Config) {
 	for name := range c.Destinations {
 		group.Go(func() {
 			w := newWatcher(c, name, agentClient{admin.NewClient(c.Socket)})
+			defer c.Failures.set(name, nil) // the next configuration may lack the destination, or correct it
 			for {
 				retry.Sleep(ctx, cmp.Or(c.Interval, DefaultInterval))
 				err := w.check(ctx, time.Now())
@@ -106,6 +110,7 @@ func (c *Config) SendTest(ctx context.Context, destination string) error {
 // watcher serves one destination.
 type watcher struct {
 	config  Config
+	name    string
 	agent   agentAPI
 	sender  Sender
 	log     *slog.Logger
@@ -117,7 +122,7 @@ type watcher struct {
 
 func newWatcher(c Config, name string, agent agentAPI) *watcher {
 	w := &watcher{
-		config: c, agent: agent, sender: c.Destinations[name], file: filepath.Join(c.Dir, "notifications-"+name+".json"),
+		config: c, name: name, agent: agent, sender: c.Destinations[name], file: filepath.Join(c.Dir, "notifications-"+name+".json"),
 		log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)).With("destination", name),
 	}
 	var err error
@@ -139,6 +144,13 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	}
 	w.entries = track(w.entries, o)
 	w.save()
+	err = w.deliverDue(ctx)
+	w.config.Failures.set(w.name, err)
+	return err
+}
+
+// deliverDue delivers the messages that are due, until one fails.
+func (w *watcher) deliverDue(ctx context.Context) error {
 	for _, e := range slices.Clone(w.entries) {
 		if !e.needsMessage() {
 			continue
@@ -157,7 +169,12 @@ func (w *watcher) observe(ctx context.Context, now time.Time) (*observation, err
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	status, err := w.agent.Status(ctx)
-	return &observation{now, status}, err
+	if err != nil {
+		return nil, err
+	}
+	// A message about the destination's own failure could arrive only when that is over.
+	status.Problems = lists.Without(status.Problems, func(p *adminv1.Problem) bool { return p.Code == admin.CodeNotificationFailed && p.Instance == w.name })
+	return &observation{now, status}, nil
 }
 
 // deliver sends the message about e, and sets its headline.

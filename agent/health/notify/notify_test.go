@@ -265,3 +265,20 @@ func TestRestartDoesNotClearPausedConnection(t *testing.T) {
 	f.status.Systems[0].LastPoll = timestamppb.New(f.at)
 	f.check(3, "cleared: jira no longer accepts Entente’s sign-in")
 }
+
+func TestFailingDestinationIsAProblemOfTheOthers(t *testing.T) {
+	f := newFixture(t)
+	f.config.Failures, f.down = &Failures{}, true
+	f.restart()
+	f.setHolds(1)
+	f.check(2, oneHold)
+	found := f.config.Failures.Problems()
+	if len(found) != 1 || found[0].Instance != "test" || !strings.Contains(found[0].Message, "down") {
+		t.Fatalf("problems = %v", found)
+	}
+	found[0].Severity, f.down = problem.Warning, false
+	f.status.Problems = append(f.status.Problems, found[0])
+	if f.check(5, oneHold); len(f.config.Failures.Problems()) > 0 {
+		t.Errorf("after a delivery, problems = %v", f.config.Failures.Problems())
+	}
+}

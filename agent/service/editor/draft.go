@@ -226,7 +226,8 @@ func (d *draft) isCompatible(f *pact.Field, local *connectors.FieldSchema) bool 
 	tabular := len(scaffold.ValuesOf(f)) > 0 &&
 		slices.Contains([]connectors.FieldKind{connectors.FieldEnum, connectors.FieldText, connectors.FieldNumber, connectors.FieldBool}, local.Kind)
 	named := f.Type == pact.TypePerson && local.Kind == connectors.FieldText || joinsNames(f, local)
-	return (tabular || named || binding.Compatible(f.Type, local.Kind) || binding.FitsExact(f, local) || f.Type == pact.TypeMoney && local.Kind == connectors.FieldNumber) &&
+	day := f.Type == pact.TypeDate && local.Kind == connectors.FieldTime
+	return (tabular || named || day || binding.Compatible(f.Type, local.Kind) || binding.FitsExact(f, local) || f.Type == pact.TypeMoney && local.Kind == connectors.FieldNumber) &&
 		(!local.ReadOnly || d.directions(f)[0] == string(mapping.Send) || len(f.Writers) > 0 && slices.Contains(d.directions(f), string(mapping.Send)))
 }
 

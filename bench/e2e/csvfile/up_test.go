@@ -98,9 +98,9 @@ func (s *site) awaitFile(want string) {
 
 // inbox returns the code of each item, with the number of its records.
 func (s *site) inbox() string {
-	resp, err := s.API().ListInbox(s.t.Context(), &adminv1.ListInboxRequest{})
+	listed, err := s.API().Inbox(s.t.Context())
 	check(s.t, err)
-	items := lists.Map(resp.Items, func(item *adminv1.InboxItem) string { return fmt.Sprintf("%s×%d", item.Code, item.Records) })
+	items := lists.Map(listed, func(item *adminv1.InboxItem) string { return fmt.Sprintf("%s×%d", item.Code, item.Records) })
 	return strings.Join(slices.Sorted(slices.Values(items)), " ")
 }
 

@@ -31,7 +31,7 @@ func (l setupLoader) Load() (agent.Setup, error) {
 
 func (l setupLoader) setup(loaded *config.Agent) (agent.Setup, error) {
 	renewer := &credentials.Renewer{Credentials: loaded.Credentials, Hub: credentials.Hub{Addresses: loaded.Config.Hub, Dialer: loaded.Dialer}, Log: l.log}
-	tasks := []func(context.Context){notificationTask(loaded.Notifications, l.log), renewer.Run, func(ctx context.Context) {
+	tasks := []func(context.Context){l.notificationTask(loaded.Notifications), renewer.Run, func(ctx context.Context) {
 		hubs := map[string]pacts.Hub{}
 		for _, h := range loaded.Config.FurtherHubs {
 			hubs[h.Name] = pacts.NewHub(func() ([]string, uplink.Dialer) { return h.Addresses, h.Dial })
@@ -66,7 +66,7 @@ func keepEncrypted(ctx context.Context, secrets config.Secrets, log *slog.Logger
 }
 
 // notificationTask returns a function that sends notifications until its context ends.
-func notificationTask(c notify.Config, log *slog.Logger) func(context.Context) {
-	c.Log = log
+func (l setupLoader) notificationTask(c notify.Config) func(context.Context) {
+	c.Log, c.Failures = l.log, &l.process.notifications
 	return func(ctx context.Context) { notify.Run(ctx, c) }
 }

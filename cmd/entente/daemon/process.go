@@ -11,11 +11,13 @@ import (
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/health/notify"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/agent/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/access"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // Options configures [Open].
@@ -31,6 +33,8 @@ type Options struct {
 	WebhookListener net.Listener
 	// OwnHub is nil if the agent's first hub runs elsewhere.
 	OwnHub OwnHub
+	// Problems returns what the caller's Tasks have found. It may be nil.
+	Problems func() []*adminv1.Problem
 	// Tasks start once the store is open and the admin socket listens. An error stops the agent.
 	Tasks []func(context.Context) error
 	// Started is as in agent.SupervisorConfig.
@@ -54,6 +58,9 @@ type Process struct {
 	files   *setup.Service
 	ownHub  OwnHub     // may be nil
 	joining sync.Mutex // held by joinHub
+
+	taskProblems  func() []*adminv1.Problem // may be nil
+	notifications notify.Failures
 }
 
 // ListenError is the error of [Open] if a port, a directory or the admin socket cannot be used.
@@ -67,7 +74,7 @@ func (e *ListenError) Unwrap() error { return e.Err }
 // Open loads and validates the agent's files and opens its ports. It makes no connection.
 func Open(opts Options) (*Process, error) {
 	log := opts.Runtime.Log
-	p := &Process{Runtime: opts.Runtime, ownHub: opts.OwnHub}
+	p := &Process{Runtime: opts.Runtime, ownHub: opts.OwnHub, taskProblems: opts.Problems}
 	loader := setupLoader{config.NewAgentLoader(opts.File, opts.Runtime), log, p}
 	loaded, err := loader.AgentLoader.Load()
 	if err != nil {

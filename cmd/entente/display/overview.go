@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin/names"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // briefWait is how long a wait such as that for the feed stays unmentioned. A page would otherwise jump with every change.
@@ -27,7 +28,7 @@ const briefWait = 10 * time.Second
 type Overview struct {
 	// Verdict answers whether anything is wrong. It has no tone if nothing is set up.
 	Verdict State
-	// Notices has the items of the inbox, followed by the pauses and the waits.
+	// Notices has the items of the inbox, followed by the pauses, the waits and the things to do.
 	Notices []Notice
 	Syncs   []*SyncState
 }
@@ -40,6 +41,8 @@ type Notice struct {
 	Button, URL string
 	// Resume is the name of the sync that a button resumes, or "".
 	Resume string
+	// CanDismiss means that a button beside the line can dismiss it.
+	CanDismiss bool
 }
 
 // SyncState is a sync with its state and its figures.
@@ -60,9 +63,14 @@ type SyncState struct {
 func LoadInbox(ctx context.Context, api *admin.API, status *adminv1.AgentStatus) []*adminv1.InboxItem {
 	items, err := api.Inbox(ctx)
 	if err != nil {
-		return lists.Map(lists.Filter(status.Problems, admin.IsInInbox), admin.ProblemItem)
+		return lists.Without(problemItems(status), admin.IsToDo)
 	}
 	return items
+}
+
+// problemItems returns the problems that the inbox lists.
+func problemItems(status *adminv1.AgentStatus) []*adminv1.InboxItem {
+	return lists.Map(lists.Filter(status.Problems, admin.IsInInbox), admin.ProblemItem)
 }
 
 // LoadOverview describes the agent that has a status. If a call fails, the overview has a notice about that.
@@ -72,7 +80,7 @@ func LoadOverview(ctx context.Context, api *admin.API, status *adminv1.AgentStat
 	if status.DiskFull && needs > 0 { // the other calls would be refused, and so would the inbox's page
 		first := &o.Notices[0]
 		first.Subtitle, first.URL = first.Subtitle+" "+inboxtext.Of(first.InboxItem).Advice, ""
-		o.judge(needs)
+		o.judge(needs, status)
 		return o
 	}
 	syncs, syncsErr := ListSyncs(ctx, api)
@@ -86,6 +94,7 @@ func LoadOverview(ctx context.Context, api *admin.API, status *adminv1.AgentStat
 		isBrief := p.Blocking && now.Sub(p.Since.AsTime()) < briefWait
 		isShownElsewhere := slices.Contains([]string{
 			admin.CodeNoPact, admin.CodeRecoveryFile, admin.CodeSystemPaused, admin.CodeSetupUnfinished, admin.CodeJobRunning, admin.CodeFirstLoad,
+			admin.CodeConflictsOpen, admin.CodeSystemStopped,
 		}, p.Code)
 		if !isBrief && !isShownElsewhere && !admin.IsInInbox(p) {
 			o.addWait(p, n, status)
@@ -96,16 +105,19 @@ func LoadOverview(ctx context.Context, api *admin.API, status *adminv1.AgentStat
 			InboxItem: &adminv1.InboxItem{Message: err.Error()}, Headline: "Syncs or figures may be missing", Subtitle: "Entente could not load them.", Tone: "wait", Icon: "wait",
 		})
 	}
+	o.Notices = append(o.Notices, lists.Map(lists.Filter(problemItems(status), admin.IsToDo), DescribeItem)...)
 	for _, s := range syncs {
 		o.Syncs = append(o.Syncs, describeSync(s, status, o.NoticesOf(s.Name), jobs))
 	}
-	o.judge(needs)
+	o.judge(needs, status)
 	return o
 }
 
 // NoticesOf returns the notices that concern a sync.
 func (o *Overview) NoticesOf(sync string) []Notice {
-	return lists.Filter(o.Notices, func(n Notice) bool { return len(n.Pacts) == 0 && n.Subject == "" || slices.Contains(n.Pacts, sync) })
+	return lists.Filter(o.Notices, func(n Notice) bool {
+		return len(n.Pacts) == 0 && n.Subject == "" && !admin.IsToDo(n.InboxItem) || slices.Contains(n.Pacts, sync)
+	})
 }
 
 // DescribeItem returns the line for an item of the inbox.
@@ -127,6 +139,10 @@ func DescribeItem(item *adminv1.InboxItem) Notice {
 			n.Icon = "trash"
 		}
 	}
+	if item.Step != nil {
+		n.Icon = "partner"
+	}
+	n.CanDismiss = slices.Contains(item.Actions, admin.Dismiss) && inboxtext.LabelOf(item, nil, admin.Dismiss).Warning == ""
 	if item.Code == admin.CodeProposal {
 		n.URL = "/partners/" + url.PathEscape(cmp.Or(item.Pacts...)) + "/proposals/" + url.PathEscape(item.Instance)
 	}
@@ -151,8 +167,11 @@ func (o *Overview) addWait(p *adminv1.Problem, all *names.Names, status *adminv1
 		n.Subtitle += " " + inboxtext.Pause(lists.Find(pauses, func(pause *adminv1.Pause) bool { return pause.Site+"/"+pause.System == p.Instance }))
 	case p.Code == admin.CodePartnerUnapplied:
 		n.Button, n.URL = "Show the changes", "/inbox/"+item.Id+"?all=1"
-	case p.Code == admin.CodeSystemStopped && p.Instance == "ended": // the state of the sync says so
-		return
+	case p.Code == admin.CodeInvited:
+		n.Button, n.URL = "See the invitation", "/partners/"+url.PathEscape(p.Subject)
+	case p.Code == admin.CodeOwnProposal:
+		_, hash, _ := strings.Cut(p.Instance, "/")
+		n.Button, n.URL = "See the change", "/partners/"+url.PathEscape(p.Subject)+"/proposals/"+url.PathEscape(hash)
 	}
 	o.Notices = append(o.Notices, n)
 }
@@ -178,11 +197,13 @@ func isPaused(s *adminv1.SystemStatus) bool {
 	return s.Pause != nil && s.Pause.Reason != admin.ReasonAwaitStart
 }
 
-// judge sets the verdict. needs is the number of the inbox's items.
-func (o *Overview) judge(needs int) {
+// judge sets the verdict. needs is the number of the inbox's items. The verdict is green only if the agent's list of
+// problems is, and no sync waits for anybody.
+func (o *Overview) judge(needs int, status *adminv1.AgentStatus) {
 	attention := english.Plural(needs, "thing needs", "things need") + " you"
 	syncs := lists.Without(o.Syncs, (*SyncState).IsDraft)
 	idle := lists.Find(syncs, func(s *SyncState) bool { return s.Tone == "pause" || s.Tone == "wait" })
+	unanswered := lists.Find(o.Notices, func(n Notice) bool { return n.Code == admin.CodeInvited || n.Code == admin.CodeOwnProposal })
 	switch {
 	case needs > 0 && o.Notices[0].Tone == "bad":
 		o.Verdict = State{"bad", "Syncing has stopped", attention + "."}
@@ -192,10 +213,16 @@ func (o *Overview) judge(needs int) {
 		o.Verdict.Text = "Nothing syncs yet"
 	case idle != nil && idle.Tone == "pause":
 		o.Verdict = State{Tone: "pause", Text: "A sync is paused"}
-	case idle != nil && idle.Pending():
+	case idle != nil && idle.Pending(), problem.Has(status.Problems, admin.CodeSetupUnfinished):
 		o.Verdict = State{Tone: "wait", Text: "A sync waits for its start"}
+	case unanswered.InboxItem != nil:
+		o.Verdict = State{Tone: "wait", Text: unanswered.Headline}
 	case idle != nil:
 		o.Verdict = State{Tone: "wait", Text: "Waiting for a partner"}
+	case problem.NeedsAction(status.Problems): // the inbox was read a moment later, or cannot list the cause yet
+		o.Verdict = State{Tone: "warn", Text: "Something needs your attention"}
+	case len(syncs) > 0 && !slices.ContainsFunc(syncs, func(s *SyncState) bool { return !s.IsOver() }):
+		o.Verdict = State{"info", "Nothing syncs now", "Every sync has ended."}
 	default:
 		o.Verdict = State{"ok", "Everything is working", "Nothing needs you."}
 	}
@@ -203,15 +230,19 @@ func (o *Overview) judge(needs int) {
 
 func describeSync(s *Sync, status *adminv1.AgentStatus, notices []Notice, jobs []*adminv1.Scan) *SyncState {
 	out, pact := &SyncState{Sync: s}, lists.FindBy(status.Pacts, (*adminv1.PactStatus).GetPact, s.Name)
-	waiting := pact.GetOutbox()
+	waiting, delayed := pact.GetOutbox(), uint32(0)
 	for _, system := range lists.FilterBy(status.Systems, (*adminv1.SystemStatus).GetPact, s.Name) {
 		out.CanPause, out.CanResume, waiting = out.CanPause || system.Pause == nil, out.CanResume || isPaused(system), waiting+system.PendingWrites
+		delayed += system.Delayed
 		if system.LastPoll != nil && (out.Checked == nil || system.LastPoll.AsTime().Before(out.Checked.AsTime())) {
 			out.Checked = system.LastPoll
 		}
 	}
-	out.State = out.judge(pact != nil, notices)
-	out.count(CountLinked(status, s.Name), notices)
+	out.State = out.judge(status.Site, pact != nil, notices)
+	out.count(CountLinked(status, s.Name), delayed, notices)
+	if delayed > 0 && out.Tone == "ok" {
+		out.Reason = english.Plural(int(delayed), "change has", "changes have") + " not arrived yet."
+	}
 	if waiting > 0 && out.Reason == "" && out.Tone == "ok" {
 		out.Reason = "Changes are on their way."
 	}
@@ -228,19 +259,19 @@ func describeSync(s *Sync, status *adminv1.AgentStatus, notices []Notice, jobs [
 	return out
 }
 
-// judge returns the state of a sync. isLoaded means that the agent has a status for its pact.
-func (s *SyncState) judge(isLoaded bool, notices []Notice) State {
+// judge returns the state of a sync at a site. isLoaded means that the agent has a status for its pact.
+func (s *SyncState) judge(site string, isLoaded bool, notices []Notice) State {
 	waitsForPartner := func(n Notice) bool {
 		return slices.Contains([]string{admin.CodePartnerOffline, admin.CodePartnerPaused, admin.CodePartnerNotSyncing, admin.CodePartnerOutdated}, n.Code)
 	}
 	switch state := s.Pact.State; {
-	case IsOver(s.Pact):
-		return State{"info", "Ended", "This sync has ended. The records stay in your systems."}
+	case s.IsOver():
+		return State{"info", "Ended", inboxtext.Ending(s.Pact.Ending, site)}
 	case len(notices) > 0 && notices[0].Tone == "bad":
 		return State{Tone: "bad", Text: "Stopped"}
 	case s.Pending():
 		return State{"wait", "Not started", "Nothing is shared until you start the sync."}
-	case state == adminv1.PactState_PACT_STATE_INVITED:
+	case state == adminv1.PactState_PACT_STATE_INVITED, s.IsAlone() && len(s.Invited()) > 0:
 		return State{"wait", "Waiting for partner", "Syncing begins when your partner accepts the invitation."}
 	case state == adminv1.PactState_PACT_STATE_PENDING, state == adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS:
 		return State{"wait", "Waiting for partner", "Syncing begins when your partner has confirmed that you joined."}
@@ -252,14 +283,16 @@ func (s *SyncState) judge(isLoaded bool, notices []Notice) State {
 		return State{Tone: "pause", Text: "Partly paused"}
 	case s.CanResume:
 		return State{Tone: "pause", Text: "Paused"}
+	case s.IsAlone():
+		return State{"wait", "Waiting for partner", "Invite a partner, or add another system."}
 	case slices.ContainsFunc(notices, waitsForPartner):
 		return State{Tone: "wait", Text: "Waiting for partner"}
 	}
 	return State{Tone: "ok", Text: "Running"}
 }
 
-// count sets the summary. Only a running sync can tell that its records are in sync.
-func (s *SyncState) count(linked uint32, notices []Notice) {
+// count sets the summary. Only a running sync without delayed changes can tell that its records are in sync.
+func (s *SyncState) count(linked, delayed uint32, notices []Notice) {
 	var needs uint32
 	inSync, counted := linked, map[string]bool{}
 	for _, n := range notices {
@@ -274,9 +307,15 @@ func (s *SyncState) count(linked uint32, notices []Notice) {
 		}
 	}
 	switch {
+	case linked == 0 && s.IsOver():
+		s.Summary = "No " + english.PluralWord(0, s.Noun(), "")
 	case linked == 0:
 		s.Summary = "No " + english.PluralWord(0, s.Noun(), "") + " yet"
-	case s.Tone == "ok":
+	case s.IsOver():
+		s.Summary = admin.Count(linked, s.Noun()) + english.PluralWord(int(linked), " was linked", " were linked")
+	case s.IsAlone():
+		s.Summary = admin.Count(linked, s.Noun()) + " ready to send"
+	case s.Tone == "ok" && delayed == 0:
 		s.Summary = admin.Count(inSync, s.Noun()) + " in sync"
 	default:
 		s.Summary = admin.Count(linked, s.Noun()) + " linked"

@@ -85,6 +85,8 @@ var copyStates = map[adminv1.SystemCopy_State]State{
 var stops = map[adminv1.SystemCopy_Stop]State{
 	adminv1.SystemCopy_STOP_OUT_OF_SCOPE: {"pause", "No longer shared", "%s no longer shares it. Your edits and comments do not reach that side, and theirs do not arrive here."},
 	adminv1.SystemCopy_STOP_MISSING:      {"pause", "Missing", "At %s it was deleted, moved, hidden or merged. Your edits do not reach it."},
+	adminv1.SystemCopy_STOP_UNLINKED:     {"pause", "No longer synced", "%s has unlinked it. Your edits and comments do not reach that side, and theirs do not arrive here."},
+	adminv1.SystemCopy_STOP_CLOSED:       {"pause", "No longer synced", "%s has closed it for good, so it takes no more edits or comments."},
 }
 
 // CopyState says why a copy does not sync, and is zero if it does. Its reason has %s in place of the name of the system or partner.

@@ -83,6 +83,26 @@ func (s *Sync) Pending() bool {
 // IsDraft reports whether the sync is only an unfinished setup, which no hub knows.
 func (s *Sync) IsDraft() bool { return s.Pact.GetState() == adminv1.PactState_PACT_STATE_DRAFT }
 
+// IsOver reports whether the sync has ended for this site.
+func (s *Sync) IsOver() bool { return IsOver(s.Pact) }
+
+// IsAlone reports whether the sync's only side has nothing to sync with yet.
+func (s *Sync) IsAlone() bool {
+	return len(s.Sides) == 1 && len(s.Pact.Active.GetMembers()) == 1 && len(s.Pact.Active.GetAgents()) <= 1 && !s.IsOver()
+}
+
+// Invited returns the Partners that have not joined yet.
+func (s *Sync) Invited() []string {
+	return lists.Filter(s.Partners, func(site string) bool {
+		return lists.ContainsBy(s.Pact.Invitations, (*adminv1.PactInvitation).GetSite, site) && !slices.Contains(s.Pact.Active.GetMembers(), site)
+	})
+}
+
+// Joined returns the Partners that are not [Sync.Invited].
+func (s *Sync) Joined() []string {
+	return lists.Without(s.Partners, func(site string) bool { return slices.Contains(s.Invited(), site) })
+}
+
 // ListSyncs returns the agent's syncs, sorted by name.
 func ListSyncs(ctx context.Context, api *admin.API) ([]*Sync, error) {
 	loaded, err := names.Load(ctx, api)
@@ -113,10 +133,10 @@ func FindSync(ctx context.Context, api *admin.API, name string) (*Sync, error) {
 	return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no sync %q", name).WithHint("see entente sync list")
 }
 
-// CountLinked returns the number of a pact's records that sync with a system of this site.
+// CountLinked returns the number of a pact's records that are linked in a system of this site, even if that does not run.
 func CountLinked(status *adminv1.AgentStatus, pact string) (total uint32) {
 	linked := map[string]uint32{} // by record type, because the systems of one type have copies of the same records
-	for _, s := range status.Systems {
+	for _, s := range slices.Concat(status.Systems, status.StoppedSystems) {
 		if s.Pact == pact {
 			linked[s.RecordType] = max(linked[s.RecordType], s.Linked-s.Detached)
 		}

@@ -8,8 +8,6 @@ import (
 	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/platform/lists"
-	"github.com/entente-sync/entente/proto/problem"
 )
 
 // HasTables reports whether the sync copies the tables of one of this site's databases.
@@ -32,16 +30,4 @@ func FollowsTables(ctx context.Context, api *admin.API, info *adminv1.PactInfo, 
 	}
 	s, err := FindSync(ctx, api, info.Name)
 	return err == nil && s.HasTables()
-}
-
-// CountTableConflicts returns the open conflicts of a pact if they are a warning, as they are in a sync of tables, and otherwise 0.
-func CountTableConflicts(status *adminv1.AgentStatus, pact string) uint32 {
-	return lists.Find(status.Problems, func(p *adminv1.Problem) bool {
-		return p.Code == admin.CodeConflictsOpen && p.Subject == pact && p.Severity >= problem.Warning
-	}).GetCount()
-}
-
-// DescribeTableConflicts returns the sentence that follows the result of a verification if n conflicts are open.
-func DescribeTableConflicts(n uint32) string {
-	return "But a write was replaced in " + admin.Count(n, "open conflict") + ", so equal values may still be wrong."
 }

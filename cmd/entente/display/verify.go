@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // Verification is the verification of one system, with the agent that has its findings.
@@ -206,4 +207,37 @@ func clause(n int, singular, plural string) []string {
 		return nil
 	}
 	return []string{humanize.Comma(int64(n)) + " " + english.PluralWord(n, singular, plural)}
+}
+
+// Caveats counts what the agent's list of problems adds to a verification: reasons why equal records may still be wrong.
+type Caveats struct {
+	// Conflicts counts the open conflicts that wait for a decision of this site.
+	Conflicts uint32
+	// PartialTables counts the tables that may have hidden rows.
+	PartialTables uint32
+}
+
+// Add adds the caveats of a pact.
+func (c *Caveats) Add(status *adminv1.AgentStatus, pact string) {
+	for _, p := range status.Problems {
+		switch {
+		case p.Severity < problem.Warning, !slices.Contains(p.Pacts, pact):
+		case p.Code == admin.CodeConflictsOpen:
+			c.Conflicts += p.Count
+		case p.Code == admin.CodeRowsHidden:
+			c.PartialTables++
+		}
+	}
+}
+
+// String returns the sentences that follow the result of a verification, or "" if there are no caveats.
+func (c Caveats) String() string {
+	var sentences []string
+	if c.Conflicts > 0 {
+		sentences = append(sentences, "But an edit was replaced in "+admin.Count(c.Conflicts, "open conflict")+", so equal values may still be wrong.")
+	}
+	if c.PartialTables > 0 {
+		sentences = append(sentences, "Row security may hide rows of "+admin.Count(c.PartialTables, "table")+", and hidden rows were not compared.")
+	}
+	return strings.Join(sentences, " ")
 }

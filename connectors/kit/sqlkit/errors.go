@@ -29,6 +29,19 @@ func Misconfigured(format string, args ...any) *connectors.Error {
 // IsMisconfigured reports whether e is from [Misconfigured].
 func IsMisconfigured(e *connectors.Error) bool { return e.Hint == Misconfigured("").Hint }
 
+// tableSetting is the setting that names the table of a system.
+const tableSetting = "scope.table"
+
+// MissingTable is [Misconfigured] for a table that the database does not have, or does not show.
+func MissingTable(format string, args ...any) *connectors.Error {
+	e := Misconfigured(format, args...)
+	e.Field = tableSetting
+	return e
+}
+
+// IsMissingTable reports whether e is from [MissingTable].
+func IsMissingTable(e *connectors.Error) bool { return IsMisconfigured(e) && e.Field == tableSetting }
+
 // JoinProblems returns one error with the distinct messages of all problems that are not nil, or nil.
 // classify converts a driver's error to a new Error.
 func JoinProblems(classify func(error) *connectors.Error, problems []error) error {

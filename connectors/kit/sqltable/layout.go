@@ -80,7 +80,7 @@ func (db *DB) loadLayout(ctx context.Context, s Session, scope Scope) (*Layout, 
 		return nil, err
 	}
 	if d == nil {
-		return nil, sqlkit.Misconfigured("table %s does not exist, or the user has no privilege on it", scope.Table)
+		return nil, sqlkit.MissingTable("table %s does not exist, or the user has no privilege on it", scope.Table)
 	}
 	l := &Layout{Definition: d, Quoted: Quote(d.Table), filter: "1 = 1", typeless: db.syntax.Typeless, defaultValues: db.syntax.DefaultValues}
 	if scope.Filter != "" {

@@ -86,7 +86,9 @@ func writeInbox(w *render.Text, items listing[*adminv1.InboxItem], all bool) {
 			syncs[agent], _ = display.ListSyncs(agent.Ctx, agent.API) // without them, a sync goes by its name
 		}
 		summary := strings.TrimSpace(text.Headline + ". " + text.Effect)
-		if !needsPerson(item) {
+		if admin.IsToDo(item) {
+			summary += " (to do, at any time)"
+		} else if !needsPerson(item) {
 			summary += " (no action needed)"
 		}
 		row(item.Site, []any{item.Id, display.SyncTitles(syncs[agent], item.Pacts), dateTime(item.Since), summary},
@@ -281,6 +283,7 @@ func newInboxResolve() *cobra.Command {
   link, merge, replace      link a record to --target, merge it with its duplicate, or sync it instead of that
   secret                    test and save the password or token in --secret-file
   repair                    sync the records that a verification has found to differ
+  dismiss                   take news or advice off every list, such as a partner's rejection
 
 The actions link, merge and replace first show only a preview.`,
 		func(c *Session, args []string) (err error) {

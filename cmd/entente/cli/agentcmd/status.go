@@ -111,7 +111,7 @@ func writeOverview(w *render.Text, agent *Session, o *display.Overview) {
 	render.Linef(w, "%s", strings.TrimSpace(o.Verdict.Text+". "+o.Verdict.Reason))
 	for _, s := range o.Syncs {
 		summary := strings.TrimSuffix(s.Summary+", "+s.Needs, ", ")
-		w.Row("  "+s.Title(), s.Text, strings.TrimSpace(summary+". "+s.Reason))
+		w.Row("  "+s.Title(), s.Text, render.OneLine(strings.TrimSpace(summary+". "+s.Reason)))
 	}
 	for _, n := range o.Notices {
 		render.Linef(w, "- %s", render.OneLine(strings.TrimSpace(n.Headline+". "+n.Subtitle)))

@@ -61,7 +61,7 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 		}
 	}
 	problems := lists.Without(status.Problems, func(p *adminv1.Problem) bool {
-		return p.Code == admin.CodeRecoveryFile || len(p.Pacts) > 0 && !slices.Contains(p.Pacts, s.Name)
+		return p.Code == admin.CodeRecoveryFile || p.Code == admin.CodeBackupLocal || len(p.Pacts) > 0 && !slices.Contains(p.Pacts, s.Name)
 	})
 	out.Problems = lists.Map(problems, func(p *adminv1.Problem) string {
 		named := proto.CloneOf(p)

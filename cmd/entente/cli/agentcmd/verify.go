@@ -37,7 +37,7 @@ The check runs in the agent, within the API quota, and continues after a restart
 the command to wait for it again.
 
 The exit code is 0 only if everything is in sync. It is 1 if records differ, 3 if something
-was not compared, and 4 if the only differences are changes under way, or if a sync of tables
+was not compared, and 4 if the only differences are changes under way, or if a sync
 has open conflicts.`)
 	c.RunE = v.run
 	v.agents.addFlags(c, "system")
@@ -180,12 +180,15 @@ func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow)
 		return err
 	}
 	summary, exitCode := summarizeVerifications(all.items, pairs)
-	conflicts, err := countTableConflicts(c.Context(), all)
+	caveats, err := findCaveats(c.Context(), all)
 	if err != nil {
 		return err
 	}
-	if conflicts > 0 {
-		summary += " " + display.DescribeTableConflicts(conflicts) + " To review them, run: " + all.agents[0].CommandLine("inbox")
+	if text := caveats.String(); text != "" {
+		summary += " " + text + " To review that, run: " + all.agents[0].CommandLine("inbox")
+		if caveats.PartialTables > 0 && exitCode != render.ExitFailed {
+			exitCode = render.ExitEnvironment
+		}
 		exitCode = cmp.Or(exitCode, render.ExitFound)
 	}
 	if render.CSV(c) {
@@ -195,7 +198,7 @@ func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow)
 		c.PrintErrln(summary)
 		return render.Exit(exitCode)
 	}
-	result := render.Object{"verifications": all.items, "open_conflicts": conflicts}
+	result := render.Object{"verifications": all.items, "open_conflicts": caveats.Conflicts}
 	if render.Structured(c) {
 		rows := []differenceRow{}
 		if err := eachDifference(c.Context(), all, v.all, func(row differenceRow) error { rows = append(rows, row); return nil }); err != nil {
@@ -220,8 +223,8 @@ func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow)
 	})
 }
 
-// countTableConflicts returns the open conflicts in the verified syncs of tables.
-func countTableConflicts(ctx context.Context, all scans) (total uint32, err error) {
+// findCaveats returns the caveats of the verified syncs.
+func findCaveats(ctx context.Context, all scans) (caveats display.Caveats, err error) {
 	counted := map[string]bool{}
 	for i, v := range all.items {
 		if counted[v.Pact] {
@@ -229,11 +232,12 @@ func countTableConflicts(ctx context.Context, all scans) (total uint32, err erro
 		}
 		status, err := all.agents[i].Status(ctx)
 		if err != nil {
-			return 0, err
+			return caveats, err
 		}
-		total, counted[v.Pact] = total+display.CountTableConflicts(status, v.Pact), true
+		caveats.Add(status, v.Pact)
+		counted[v.Pact] = true
 	}
-	return total, nil
+	return caveats, nil
 }
 
 // writeSystemCounts prints a table of the local records that each system's verification has compared.

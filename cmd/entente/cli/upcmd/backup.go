@@ -3,6 +3,7 @@ package upcmd
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -10,9 +11,11 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/hub/backup"
 	hubconfig "github.com/entente-sync/entente/hub/config"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
@@ -24,6 +27,11 @@ const (
 	// settingsFile is a ZIP archive, encrypted with age.
 	settingsFile     = "settings.zip.age"
 	settingsInterval = time.Minute
+	// Each hour gets a copy of settingsFile, of which the newest hourlyCopies are kept. hourlyLayout is the name of a copy, as a
+	// layout of its time in UTC.
+	hourlyLayout  = "settings-20060102T15.zip.age"
+	hourlyPattern = "settings-????????T??.zip.age"
+	hourlyCopies  = 6
 	// backupPauseFactor keeps the backups of a large hub from taking more than a hundredth of the time.
 	backupPauseFactor = 100
 	// lastBackupTimeout limits how long a backup of the hub delays the stop.
@@ -32,13 +40,13 @@ const (
 
 // backUpSettings keeps the backups of the settings and of the hub up to date until ctx ends. A failure does not stop the sync.
 func (u *up) backUpSettings(ctx context.Context) error {
-	if !u.has(hubFile) && !u.has(recipientFile) { // entente agent init has set up the directory
+	if !u.makesBackups() {
 		return nil
 	}
 	var saved settingsFiles
 	var previous hubBackup
 	for last := false; ; last = !retry.Sleep(ctx, settingsInterval) {
-		files, err := u.saveSettings(saved)
+		files, err := u.saveSettings(saved, time.Now())
 		if err == nil && !maps.Equal(files.withoutData(), saved.withoutData()) {
 			previous.next = time.Time{} // the files of a new sync cannot be used without its pact
 		}
@@ -47,13 +55,36 @@ func (u *up) backUpSettings(ctx context.Context) error {
 		}
 		if err != nil {
 			u.log.Warn("cannot back up the settings; trying again in a minute", "error", err)
+			u.backupFailure.Store(&err)
 		} else {
 			saved = files
+			u.backupFailure.Store(nil)
 		}
 		if last {
 			return nil
 		}
 	}
+}
+
+// makesBackups is false in a directory that "entente agent init" has set up.
+func (u *up) makesBackups() bool { return u.has(hubFile) || u.has(recipientFile) }
+
+// backupProblems reports a backup that has failed, and backups that would be lost together with the data.
+func (u *up) backupProblems() (all []*adminv1.Problem) {
+	if err := u.backupFailure.Load(); err != nil {
+		all = append(all, &adminv1.Problem{
+			Code: admin.CodeBackupFailed, Message: "the last backup failed, and is retried: " + (*err).Error(),
+			Remedy: "Check the space and the permissions of " + u.path(backupsDir) + ".",
+		})
+	}
+	// A link leads to a place that somebody has chosen for the backups.
+	if info, err := os.Lstat(u.path(backupsDir)); err == nil && info.IsDir() && u.makesBackups() {
+		all = append(all, &adminv1.Problem{
+			Code: admin.CodeBackupLocal, Message: "the backups are in " + u.path(backupsDir) + ", beside the data",
+			Remedy: "Have them copied to another machine regularly, and then dismiss this in the inbox.",
+		})
+	}
+	return all
 }
 
 // hubBackup has the log index that a backup covers, and the earliest time for the next.
@@ -81,20 +112,49 @@ func (u *up) backUpHub(ctx context.Context, previous *hubBackup) error {
 	return nil
 }
 
-// saveSettings writes the backup of the settings, unless its files are as in saved. It returns their present state.
-func (u *up) saveSettings(saved settingsFiles) (settingsFiles, error) {
+// saveSettings writes the backup of the settings, unless its files are as in saved and this hour has its copy. It returns their
+// present state.
+func (u *up) saveSettings(saved settingsFiles, now time.Time) (settingsFiles, error) {
 	files, err := u.listSettings()
 	if err != nil {
 		return nil, err
 	}
-	if maps.Equal(files, saved) {
+	hourly := backupsDir + "/" + now.UTC().Format(hourlyLayout)
+	if maps.Equal(files, saved) && u.has(backupsDir+"/"+settingsFile) && u.has(hourly) {
 		return saved, nil
 	}
 	archive, err := u.archive(files)
 	if err != nil {
 		return nil, err
 	}
-	return files, u.writeSettings(archive, u.path(backupsDir))
+	if err := u.writeSettings(archive, u.path(backupsDir)); err != nil {
+		return nil, err
+	}
+	if u.has(hourly) {
+		return files, nil
+	}
+	return files, u.copySettings(hourly)
+}
+
+// copySettings copies the backup of the settings to the name of an hourly copy, and deletes the oldest copies.
+func (u *up) copySettings(name string) error {
+	encrypted, err := os.ReadFile(u.path(backupsDir + "/" + settingsFile))
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.WriteFile(u.path(name), encrypted); err != nil {
+		return err
+	}
+	copies, err := fs.Glob(os.DirFS(u.path(backupsDir)), hourlyPattern) // sorted by name, and so by time
+	if err != nil {
+		return err
+	}
+	for _, old := range copies[:max(0, len(copies)-hourlyCopies)] {
+		if err := os.Remove(u.path(backupsDir + "/" + old)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // recipients returns the public keys for which the backups are encrypted.

@@ -31,7 +31,7 @@ and the recovery file to entente restore.
 For a separately operated hub, use entente hub backup save.`)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		u := &up{dir: filepath.Dir(file)}
-		if !u.has(hubFile) && !u.has(recipientFile) {
+		if !u.makesBackups() {
 			return render.Usagef("entente up has not set up the directory %s; select its directory with -f, or see %sdocs/operate/backup.md", u.dir, render.RepositoryURL)
 		}
 		now := time.Now()

@@ -3,13 +3,19 @@ package upcmd
 import (
 	"archive/zip"
 	"bytes"
+	"context"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"filippo.io/age"
+
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -102,5 +108,47 @@ func TestRelocate(t *testing.T) {
 	got := relocate([]byte(expand(`{a: "file://OLD/files/a%20b.db", b: "file://OLD/stays.db", c: OLD/console.key, d: OLD-other/x}`)), old.dir, "/srv/new one")
 	if want := expand(`{a: "file:///srv/new%20one/files/a%20b.db", b: "file://OLD/stays.db", c: /srv/new one/console.key, d: OLD-other/x}`); string(got) != want {
 		t.Errorf("got %s,\nwant %s", got, want)
+	}
+}
+
+// newInvited returns the directory of an agent that uses a partner's hub.
+func newInvited(t *testing.T) *up {
+	key, err := age.GenerateX25519Identity()
+	check(t, err)
+	u := &up{dir: t.TempDir(), log: slog.New(slog.DiscardHandler)}
+	u.write(t, "agent.yaml", "dir: data\n")
+	u.write(t, recipientFile, key.Recipient().String())
+	return u
+}
+
+func TestFailedBackupIsAProblemWithoutAHub(t *testing.T) {
+	u := newInvited(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	want := func(code string) {
+		t.Helper()
+		check(t, u.backUpSettings(ctx))
+		if got := u.backupProblems(); len(got) != 1 || got[0].Code != code {
+			t.Errorf("problems = %v, want %s", got, code)
+		}
+	}
+	u.write(t, backupsDir, "not a directory")
+	want(admin.CodeBackupFailed)
+	check(t, os.Remove(u.path(backupsDir)))
+	want(admin.CodeBackupLocal)
+}
+
+func TestSettingsHaveSixHourlyCopies(t *testing.T) {
+	u := newInvited(t)
+	var saved settingsFiles
+	for hour := range 9 {
+		var err error
+		saved, err = u.saveSettings(saved, time.Date(2027, time.January, 10, hour, 30, 0, 0, time.UTC))
+		check(t, err)
+	}
+	files, err := os.ReadDir(u.path(backupsDir))
+	check(t, err)
+	if len(files) != 7 || files[0].Name() != "settings-20270110T03.zip.age" || files[6].Name() != settingsFile {
+		t.Errorf("the directory has %v", files)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
@@ -80,6 +81,8 @@ type up struct {
 	node   *hubcmd.Node // nil if the agent uses another hub
 	// metrics is shared by the agent and the hub, so that one port serves both.
 	metrics *prometheus.Registry
+	// backupFailure holds the error of the last backup, or nil.
+	backupFailure atomic.Pointer[error]
 }
 
 // New returns "entente up".
@@ -244,7 +247,7 @@ func (u *up) runAgent(ctx context.Context, hub daemon.OwnHub) error {
 		tasks = append(tasks, u.announce)
 	}
 	return agentcmd.RunAgent(ctx, daemon.Options{
-		File: u.path(cmdutil.AgentFile), Paused: u.paused, OwnHub: hub, Tasks: tasks, Started: u.prepareForGit,
+		File: u.path(cmdutil.AgentFile), Paused: u.paused, OwnHub: hub, Tasks: tasks, Problems: u.backupProblems, Started: u.prepareForGit,
 		Runtime: config.Runtime{Log: u.log, Metrics: u.metrics, Recorder: recorder},
 	})
 }

@@ -58,6 +58,8 @@ type row struct {
 
 type pageData struct {
 	Rows []row
+	// ToDos has the things to do at some time, which are not among Rows.
+	ToDos []row
 	// Syncs has the choices of the filter.
 	Syncs []web.Option
 	// Item is nil if the list is empty. Chosen means that the address names it, so that a phone shows it in place of the list.
@@ -80,8 +82,8 @@ func (p *pages) render(r *web.Request, preview *adminv1.ChangeLinkResponse) (web
 	for _, s := range syncs {
 		data.Syncs = append(data.Syncs, web.Option{Value: s.Name, Label: s.Title()})
 	}
-	if id == "" && len(list.Items) > 0 {
-		id = list.Items[0].Id
+	if id == "" {
+		id = lists.Find(list.Items, func(item *adminv1.InboxItem) bool { return !admin.IsToDo(item) }).GetId()
 	}
 	if id != "" {
 		data.Item, err = p.loadItem(r, id, preview)
@@ -95,7 +97,11 @@ func (p *pages) render(r *web.Request, preview *adminv1.ChangeLinkResponse) (web
 	for _, item := range list.Items {
 		one := row{Notice: display.DescribeItem(item), Sync: display.SyncTitles(syncs, item.Pacts)}
 		one.URL, one.Current = pathOf(r, item.Id), data.Item != nil && item.Id == data.Item.Id
-		data.Rows = append(data.Rows, one)
+		if admin.IsToDo(item) && !one.Current {
+			data.ToDos = append(data.ToDos, one)
+		} else {
+			data.Rows = append(data.Rows, one)
+		}
 	}
 	page := p.views.Page("inbox.html", "Inbox", data).WithForm(r.Submitted())
 	if data.Item == nil || data.Item.mayRefresh() {

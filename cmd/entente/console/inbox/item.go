@@ -230,6 +230,8 @@ func (p *pages) linkFor(r *web.Request, d *itemData) *link {
 		return &link{"Follow the databases", display.SyncPath(sync) + "/follow"}
 	case d.Code == quota.CodeSite && d.Instance == "" && p.canRaiseSiteLimit(r): // the instance names a further hub
 		return &link{"Raise the limit", "/settings/" + admin.SectionStorage}
+	case d.Code == admin.CodeNotificationFailed && r.Admin:
+		return &link{"Open the settings", "/settings"}
 	case d.Code == admin.CodeJobRunning:
 		return &link{"View progress", "/backfills"}
 	case d.Code == admin.CodeSystemStopped:

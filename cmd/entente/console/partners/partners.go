@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -28,6 +29,7 @@ func Register(site *web.Site, api *admin.API) {
 		"unappliedText": func(s *adminv1.PartnerSummary) string { return admin.UnappliedText(s, site.Now()) },
 		"pactPath":      pactPath, "typeName": typeName, "words": display.Words, "fields": strings.Fields,
 		"describeState": display.DescribeState, "progress": display.Progress, "agentName": display.AgentName, "setupPath": setupPath,
+		"ending": inboxtext.Ending,
 	})}
 	site.Handle("GET /partners/{pact}", p.withPact(p.show))
 	site.Handle("GET /partners/{pact}/versions/{number}", p.withPact(p.showVersion))

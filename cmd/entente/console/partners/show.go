@@ -3,9 +3,11 @@ package partners
 import (
 	"strings"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -46,7 +48,8 @@ func notices(c current) (all []notice) {
 		switch {
 		case n.Alarm:
 			one.Tone = web.ToneBad
-		case n.Code == "pact.proposal", n.Code == string(wire.ReasonHubUnreachable), n.Code == "pact.member_gone" && c.Over():
+		case n.Code == admin.CodeProposal, n.Code == string(wire.ReasonHubUnreachable), n.Code == ledger.ErrRejected.Error() && n.Subject != "",
+			c.Over() && (n.Code == admin.CodeMemberGone || n.Code == admin.CodeRemoved):
 			continue
 		case n.Code == "invite.lapsed" && n.Subject != "":
 			one.Text, _, _ = strings.Cut(one.Text, ", or cancel")

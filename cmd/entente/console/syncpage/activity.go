@@ -49,7 +49,7 @@ func (p *pages) showActivity(r *web.Request, t *tab) (web.Response, error) {
 		return p.views.Page("earlier.html", t.Title(), data), err
 	}
 	for _, side := range t.Sides {
-		if m := side.Mappings[0]; m.Template == "escalate-from" && display.CountLinked(t.status, t.Name) == 0 {
+		if m := side.Mappings[0]; m.Template == "escalate-from" && !t.IsOver() && display.CountLinked(t.status, t.Name) == 0 {
 			// After an error, the page only lacks the advice.
 			data.Desk, _ = p.api.EditDraft(r.Ctx, &adminv1.EditDraftRequest{System: m.System, LastKnownFields: true})
 		}
@@ -60,15 +60,22 @@ func (p *pages) showActivity(r *web.Request, t *tab) (web.Response, error) {
 
 // listRecords returns a page of the sync's records that changed last, or of those that the parameter "q" finds.
 func (p *pages) listRecords(r *web.Request, t *tab, size int) (*adminv1.ListRecordsResponse, error) {
-	if !lists.ContainsBy(t.status.Pacts, (*adminv1.PactStatus).GetPact, t.Name) { // it waits for a partner, or has ended
+	req := &adminv1.ListRecordsRequest{Pact: t.Name, PageSize: int32(size), PageToken: r.Query("page")}
+	switch {
+	case t.Runs():
+		req.Query = r.Get("q")
+	case !t.IsOver(), !lists.ContainsBy(t.status.StoppedSystems, (*adminv1.SystemStatus).GetPact, t.Name):
 		return &adminv1.ListRecordsResponse{}, nil
 	}
-	return p.api.ListRecords(r.Ctx, &adminv1.ListRecordsRequest{Pact: t.Name, PageSize: int32(size), PageToken: r.Query("page"), Query: r.Get("q")})
+	return p.api.ListRecords(r.Ctx, req)
 }
 
 // loadEvents returns the latest event of each record on a page, and the token of the next page. The journal has no values:
 // titles and values come from the records, so an erased record leaves nothing here.
 func (p *pages) loadEvents(r *web.Request, t *tab, size int) (events []event, next string, err error) {
+	if t.IsOver() { // the history cannot be read without the keys
+		return nil, "", nil
+	}
 	list, err := p.listRecords(r, t, size)
 	if err != nil {
 		return nil, "", err

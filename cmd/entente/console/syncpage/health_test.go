@@ -208,6 +208,31 @@ func TestStates(t *testing.T) {
 			},
 			want: []string{"Waiting for a partner", "accepts the invitation"},
 		},
+		"invited to a sync that has started": {
+			change: func(f *fake) {
+				f.pact.Active.Members, f.pact.Invitations = []string{"acme"}, []*adminv1.PactInvitation{{Site: "globex"}}
+				f.report(problem.Info, admin.CodeInvited, "tickets").Step = &adminv1.PartnerStep{Site: "globex"}
+			},
+			want: []string{"Waiting for globex to join", "ready to send"}, wantNot: []string{"Running", "Everything is working"}, onPage: []string{"See the invitation"},
+		},
+		"own proposal": {
+			change: func(f *fake) {
+				p := f.report(problem.Info, admin.CodeOwnProposal, "tickets")
+				p.Instance, p.Step = "globex/h2", &adminv1.PartnerStep{Site: "globex"}
+			},
+			want: []string{"Waiting for globex to accept your change", "Running", "/partners/tickets/proposals/h2"}, wantNot: []string{"Everything is working"},
+		},
+		"local backups": {
+			change: func(f *fake) {
+				p := f.report(problem.Info, admin.CodeBackupLocal, "")
+				p.Pacts, p.Dismissible = nil, true
+			},
+			want: []string{"Everything is working", "Your backups are only on this machine", `value="dismiss"`},
+		},
+		"refused change": {
+			change: func(f *fake) { f.AgentStatus.Systems[0].Delayed = 1 },
+			want:   []string{"1,200 issues linked", "1 change has not arrived yet"}, wantNot: []string{"in sync"},
+		},
 		"reading the feed": {
 			change: func(f *fake) {
 				p := f.report(problem.Info, admin.CodeFeedBehind, "tickets")

@@ -41,6 +41,11 @@ type tab struct {
 	status *adminv1.AgentStatus
 }
 
+// Runs reports whether the agent has loaded the sync, which it does from the partner's joining until the end.
+func (t *tab) Runs() bool {
+	return lists.ContainsBy(t.status.Pacts, (*adminv1.PactStatus).GetPact, t.Name)
+}
+
 func (p *pages) withTab(name string, h func(*web.Request, *tab) (web.Response, error)) web.Handler {
 	return p.withSync(func(r *web.Request, s *mapping.Sync) (web.Response, error) {
 		status, err := p.api.Status(r.Ctx)
@@ -58,9 +63,13 @@ func (p *pages) showRecords(r *web.Request, t *tab) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	if t.IsOver() {
+		return p.views.Page("ended_records.html", t.Title(), map[string]any{"Tab": t, "List": list}), nil
+	}
 	v := p.loadVerification(r.Ctx, t.Sync)
-	if n := display.CountTableConflicts(t.status, t.Name); n > 0 && v.Tone == web.ToneOK {
-		v.Tone, v.Text = web.ToneWarn, v.Text+" "+display.DescribeTableConflicts(n)
+	var caveats display.Caveats
+	if caveats.Add(t.status, t.Name); caveats.String() != "" && v.At != nil {
+		v.Tone, v.Text = web.ToneWarn, v.Text+" "+caveats.String()
 	}
 	return p.views.Page("records.html", t.Title(), map[string]any{"Tab": t, "List": list, "Verification": v}).WithForm(r.Form).Live(), nil
 }
@@ -110,8 +119,11 @@ func (t table) Span() int { return 2 * len(t.Columns) }
 
 func (p *pages) showFields(r *web.Request, t *tab) (web.Response, error) {
 	s := t.Sync
+	if s.IsOver() { // its terms can no longer be changed
+		return web.Redirect(s.Path(), ""), nil
+	}
 	records := display.RecordTypes(s.Terms)
-	f := fields{tab: t, RecordTypes: records, Changes: describeProposals(s)}
+	f := fields{tab: t, RecordTypes: records, Changes: describeProposals(s, t.Notices)}
 	if s.Pending() {
 		f.Back = s.FieldsPath(r.Query("partner"))
 	}
@@ -134,15 +146,17 @@ func (p *pages) showFields(r *web.Request, t *tab) (web.Response, error) {
 	return p.views.Page("fields.html", s.Title(), f).Live(), nil
 }
 
-// proposal is a change of the pact that is open, or one of this site that a partner has rejected.
+// proposal is a change of the pact that is open, or one of this site that a partner has rejected, until that is dismissed.
 type proposal struct {
 	*adminv1.PactVersion
 	Summary string
 }
 
-func describeProposals(s *mapping.Sync) (all []proposal) {
+func describeProposals(s *mapping.Sync, notices []display.Notice) (all []proposal) {
 	for _, v := range s.Pact.Proposals {
-		isRefused := v.Proposer == string(s.Site) && v.Rejection.GetSignature().GetSigner().GetSite() != v.Proposer
+		isRefused := v.Proposer == string(s.Site) && slices.ContainsFunc(notices, func(n display.Notice) bool {
+			return n.CanDismiss && n.Instance != "" && strings.HasPrefix(v.Hash, n.Instance)
+		})
 		if s.Pact.Active == nil || v.Rejection != nil && !isRefused {
 			continue
 		}

@@ -9,9 +9,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func jiraSystem() webtest.Systems {
@@ -122,7 +124,13 @@ func TestProposals(t *testing.T) {
 	c.Get("/syncs/tickets/fields").Want("The sync keeps running", "External ID", "Zone Waiting for an answer")
 
 	v.Rejection = &adminv1.PactRejection{Signature: &adminv1.PactSignature{Signer: &adminv1.PactAgent{Site: "globex"}}, Reason: webtest.Hostile}
+	p := f.report(problem.Warning, "ledger.rejected", "tickets")
+	p.Instance, p.Dismissible, p.Step = "h", true, &adminv1.PartnerStep{Site: "globex", Fields: []string{"zone"}, Reason: webtest.Hostile}
 	c.Get("/syncs/tickets/fields").Want("Your proposal to add the field Zone was rejected by globex").WantNot("External ID")
+	c.Get("/syncs/tickets").Want("globex rejected the field Zone", `value="dismiss"`)
+	c.Viewer().Get("/syncs/tickets").WantNot("Dismiss")
+	f.Problems = nil
+	c.Get("/syncs/tickets/fields").WantNot("rejected")
 }
 
 func TestVerification(t *testing.T) {
@@ -133,6 +141,8 @@ func TestVerification(t *testing.T) {
 	v := f.verifications[0]
 	v.State, v.Finished, v.Equal, v.Noun = adminv1.Scan_STATE_DONE, at(-3*time.Hour), 1198, "ticket"
 	c.Get("/syncs/tickets/records").Want("Verified 3 hours ago. 1,198 tickets in sync.")
+	f.report(problem.Warning, admin.CodeRowsHidden, "jira")
+	c.Get("/syncs/tickets/records").Want("1,198 tickets in sync. Row security may hide rows of 1 table")
 	v.Differing = 1
 	c.Get("/syncs/tickets/records").Want("1,198 tickets in sync, 1 differs.")
 	v.State, v.ErrorMessage = adminv1.Scan_STATE_FAILED, webtest.Hostile
@@ -195,4 +205,20 @@ func TestSchedule(t *testing.T) {
 	if _, changed := f.connection.Settings["schedule"]; changed {
 		t.Errorf("replaced a schedule that the form cannot show: %v", f.connection)
 	}
+}
+
+func TestEndedSyncKeepsItsRecordsAndOffersOnlyItsRemoval(t *testing.T) {
+	f := newFake()
+	f.Pacts, f.AgentStatus.Systems, f.StoppedSystems = nil, nil, f.AgentStatus.Systems
+	f.pact.State, f.pact.Ending = adminv1.PactState_PACT_STATE_ENDED, &adminv1.PartnerStep{Site: "globex", At: at(0), Reason: "over", Ends: true}
+	f.records = []*adminv1.SharedRecord{{Title: "Printer", Copies: []*adminv1.SystemCopy{{System: "jira", Number: "OPS-7", State: adminv1.SystemCopy_STATE_PAUSED}}}}
+	c := f.serve(t)
+	c.Get("/").Want("Nothing syncs now").WantNot("Everything is working")
+	c.Get("/syncs/tickets/fields").Follow().Want("1,200 issues were linked", "globex ended this sync on 2 March. Reason: “over”")
+	c.Get("/syncs/tickets/records").Want("Printer", "OPS-7")
+	for _, tab := range []string{"", "/records", "/settings"} {
+		c.Get("/syncs/tickets"+tab).Want("Remove the sync").WantNot("/fields", "/verify", "/schedule", "/invite", "/backfills", "/records/", "Shared with")
+	}
+	f.pact.Ending.Site = "acme"
+	c.Get("/syncs/tickets").Want("You ended this sync on 2 March.")
 }

@@ -272,7 +272,7 @@ type AgentStatus struct {
 	ConfigFile string `protobuf:"bytes,14,opt,name=config_file,json=configFile,proto3" json:"config_file,omitempty"`
 	// The holds that need an operator, by code.
 	HoldsByCode map[string]uint32 `protobuf:"bytes,30,rep,name=holds_by_code,json=holdsByCode,proto3" json:"holds_by_code,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// The systems that have a binding but do not run. Only system and pact are set.
+	// The systems that have a binding but do not run. Only system, pact, record_type, linked and detached are set.
 	StoppedSystems []*SystemStatus `protobuf:"bytes,31,rep,name=stopped_systems,json=stoppedSystems,proto3" json:"stopped_systems,omitempty"`
 	// When the first of the agent's certificates, and of its hubs' root CAs, expires. Unset if that
 	// is not known.
@@ -1243,7 +1243,9 @@ type SystemStatus struct {
 	RecordType string `protobuf:"bytes,53,opt,name=record_type,json=recordType,proto3" json:"record_type,omitempty"`
 	// What an administrator should change in the system although it syncs, such as a
 	// sequence whose ids can collide with another site's. Each has its remedy.
-	Warnings      []string `protobuf:"bytes,60,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,60,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The number of changes that could not be applied yet, and need no operator so far.
+	Delayed       uint32 `protobuf:"varint,24,opt,name=delayed,proto3" json:"delayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1500,6 +1502,13 @@ func (x *SystemStatus) GetWarnings() []string {
 		return x.Warnings
 	}
 	return nil
+}
+
+func (x *SystemStatus) GetDelayed() uint32 {
+	if x != nil {
+		return x.Delayed
+	}
+	return 0
 }
 
 // JobProgress summarizes the newest backfill, resync or rebind of a system.
@@ -2645,7 +2654,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\apartner\x18\x02 \x01(\tR\apartner\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\xc0\t\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"\xda\t\n" +
 	"\fSystemStatus\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -2685,7 +2694,8 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x0ewrites_failing\x184 \x01(\bR\rwritesFailing\x12\x1f\n" +
 	"\vrecord_type\x185 \x01(\tR\n" +
 	"recordType\x12\x1a\n" +
-	"\bwarnings\x18< \x03(\tR\bwarnings\"m\n" +
+	"\bwarnings\x18< \x03(\tR\bwarnings\x12\x18\n" +
+	"\adelayed\x18\x18 \x01(\rR\adelayed\"m\n" +
 	"\vJobProgress\x12\x18\n" +
 	"\arunning\x18\x01 \x01(\bR\arunning\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\x04R\x06listed\x12\x12\n" +

@@ -153,11 +153,15 @@ func (SystemCopy_State) EnumDescriptor() ([]byte, []int) {
 type SystemCopy_Stop int32
 
 const (
-	// None was reported. An unlink is not reported.
+	// None was reported.
 	SystemCopy_STOP_UNSPECIFIED  SystemCopy_Stop = 0
 	SystemCopy_STOP_OUT_OF_SCOPE SystemCopy_Stop = 1
 	// The copy was deleted, moved, hidden or merged into another record.
 	SystemCopy_STOP_MISSING SystemCopy_Stop = 2
+	// A person has unlinked the copy.
+	SystemCopy_STOP_UNLINKED SystemCopy_Stop = 3
+	// Its system has closed the copy for good. This is also set for a copy in one of the agent's own systems.
+	SystemCopy_STOP_CLOSED SystemCopy_Stop = 4
 )
 
 // Enum value maps for SystemCopy_Stop.
@@ -166,11 +170,15 @@ var (
 		0: "STOP_UNSPECIFIED",
 		1: "STOP_OUT_OF_SCOPE",
 		2: "STOP_MISSING",
+		3: "STOP_UNLINKED",
+		4: "STOP_CLOSED",
 	}
 	SystemCopy_Stop_value = map[string]int32{
 		"STOP_UNSPECIFIED":  0,
 		"STOP_OUT_OF_SCOPE": 1,
 		"STOP_MISSING":      2,
+		"STOP_UNLINKED":     3,
+		"STOP_CLOSED":       4,
 	}
 )
 
@@ -3197,7 +3205,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\vmerged_into\x18\n" +
 	" \x01(\tR\n" +
 	"mergedInto\x12;\n" +
-	"\tfollowers\x18\v \x03(\v2\x1d.entente.admin.v1.LocalRecordR\tfollowers\"\xeb\x03\n" +
+	"\tfollowers\x18\v \x03(\v2\x1d.entente.admin.v1.LocalRecordR\tfollowers\"\x8f\x04\n" +
 	"\n" +
 	"SystemCopy\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
@@ -3215,11 +3223,13 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x10STATE_RESTRICTED\x10\x04\x12\x16\n" +
 	"\x12STATE_OUT_OF_SCOPE\x10\x05\x12\x16\n" +
 	"\x12STATE_DELETED_HERE\x10\x06\x12\x1b\n" +
-	"\x17STATE_DELETED_ELSEWHERE\x10\a\"E\n" +
+	"\x17STATE_DELETED_ELSEWHERE\x10\a\"i\n" +
 	"\x04Stop\x12\x14\n" +
 	"\x10STOP_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11STOP_OUT_OF_SCOPE\x10\x01\x12\x10\n" +
-	"\fSTOP_MISSING\x10\x02\"z\n" +
+	"\fSTOP_MISSING\x10\x02\x12\x11\n" +
+	"\rSTOP_UNLINKED\x10\x03\x12\x0f\n" +
+	"\vSTOP_CLOSED\x10\x04\"z\n" +
 	"\x12ListRecordsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +

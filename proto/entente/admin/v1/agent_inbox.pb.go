@@ -57,6 +57,8 @@ const (
 	InboxAction_INBOX_ACTION_SECRET InboxAction = 17
 	// Sync the records that differ.
 	InboxAction_INBOX_ACTION_REPAIR InboxAction = 18
+	// Take a problem off every list for good.
+	InboxAction_INBOX_ACTION_DISMISS InboxAction = 19
 	// Rows with the same primary key are different rows. This site's row gets a new id, and the rows that refer to it follow.
 	InboxAction_INBOX_ACTION_BOTH InboxAction = 45
 )
@@ -83,6 +85,7 @@ var (
 		16: "INBOX_ACTION_REPLACE",
 		17: "INBOX_ACTION_SECRET",
 		18: "INBOX_ACTION_REPAIR",
+		19: "INBOX_ACTION_DISMISS",
 		45: "INBOX_ACTION_BOTH",
 	}
 	InboxAction_value = map[string]int32{
@@ -105,6 +108,7 @@ var (
 		"INBOX_ACTION_REPLACE":     16,
 		"INBOX_ACTION_SECRET":      17,
 		"INBOX_ACTION_REPAIR":      18,
+		"INBOX_ACTION_DISMISS":     19,
 		"INBOX_ACTION_BOTH":        45,
 	}
 )
@@ -154,7 +158,7 @@ const (
 	InboxItem_KIND_DIFFERENCE InboxItem_Kind = 6
 	// A partner has not applied changes of this site.
 	InboxItem_KIND_UNAPPLIED InboxItem_Kind = 7
-	// Any other Problem that is at least a warning, except for a pause and an unfinished setup.
+	// Any other Problem that is at least a warning, except for a pause and an unfinished setup, or that is dismissible.
 	InboxItem_KIND_PROBLEM InboxItem_Kind = 8
 )
 
@@ -216,6 +220,7 @@ type InboxItem_Severity int32
 const (
 	InboxItem_SEVERITY_UNSPECIFIED InboxItem_Severity = 0
 	// Nobody has to act here: the item was skipped or acknowledged, ends by itself, or is a partner's to decide.
+	// With the action DISMISS, it is a thing to do at some time. Only such items are listed without ListInboxRequest.all.
 	InboxItem_SEVERITY_NONE InboxItem_Severity = 1
 	// Somebody must act. Everything else keeps syncing.
 	InboxItem_SEVERITY_ACT InboxItem_Severity = 2
@@ -320,7 +325,10 @@ type InboxItem struct {
 	// The SQL that lets the account look for the referring rows, if it cannot.
 	Grant string `protobuf:"bytes,46,opt,name=grant,proto3" json:"grant,omitempty"`
 	// True if a database has lost rows, and has given their ids to other rows.
-	ReusedIds     bool `protobuf:"varint,47,opt,name=reused_ids,json=reusedIds,proto3" json:"reused_ids,omitempty"`
+	ReusedIds bool `protobuf:"varint,47,opt,name=reused_ids,json=reusedIds,proto3" json:"reused_ids,omitempty"`
+	// Problem.cause and Problem.step.
+	Cause         string       `protobuf:"bytes,25,opt,name=cause,proto3" json:"cause,omitempty"`
+	Step          *PartnerStep `protobuf:"bytes,26,opt,name=step,proto3" json:"step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -563,6 +571,20 @@ func (x *InboxItem) GetReusedIds() bool {
 		return x.ReusedIds
 	}
 	return false
+}
+
+func (x *InboxItem) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *InboxItem) GetStep() *PartnerStep {
+	if x != nil {
+		return x.Step
+	}
+	return nil
 }
 
 // InboxSystem is one of the agent's systems, or a partner.
@@ -1685,7 +1707,7 @@ var File_entente_admin_v1_agent_inbox_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb6\n" +
+	"\"entente/admin/v1/agent_inbox.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_mapping.proto\x1a$entente/admin/v1/agent_records.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xff\n" +
 	"\n" +
 	"\tInboxItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
@@ -1720,7 +1742,9 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"foreignKey\x12\x14\n" +
 	"\x05grant\x18. \x01(\tR\x05grant\x12\x1d\n" +
 	"\n" +
-	"reused_ids\x18/ \x01(\bR\treusedIds\"\xb7\x01\n" +
+	"reused_ids\x18/ \x01(\bR\treusedIds\x12\x14\n" +
+	"\x05cause\x18\x19 \x01(\tR\x05cause\x121\n" +
+	"\x04step\x18\x1a \x01(\v2\x1d.entente.admin.v1.PartnerStepR\x04step\"\xb7\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vKIND_CHANGE\x10\x01\x12\x11\n" +
@@ -1831,7 +1855,7 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\x18ResolveInboxItemResponse\x12\x1a\n" +
 	"\bresolved\x18\x01 \x01(\rR\bresolved\x12\x18\n" +
 	"\arefused\x18\x02 \x01(\rR\arefused\x12>\n" +
-	"\apreview\x18\x03 \x01(\v2$.entente.admin.v1.ChangeLinkResponseR\apreview*\xfd\x03\n" +
+	"\apreview\x18\x03 \x01(\v2$.entente.admin.v1.ChangeLinkResponseR\apreview*\x97\x04\n" +
 	"\vInboxAction\x12\x1c\n" +
 	"\x18INBOX_ACTION_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12INBOX_ACTION_RETRY\x10\x01\x12\x15\n" +
@@ -1852,7 +1876,8 @@ const file_entente_admin_v1_agent_inbox_proto_rawDesc = "" +
 	"\x12INBOX_ACTION_MERGE\x10\x0f\x12\x18\n" +
 	"\x14INBOX_ACTION_REPLACE\x10\x10\x12\x17\n" +
 	"\x13INBOX_ACTION_SECRET\x10\x11\x12\x17\n" +
-	"\x13INBOX_ACTION_REPAIR\x10\x12\x12\x15\n" +
+	"\x13INBOX_ACTION_REPAIR\x10\x12\x12\x18\n" +
+	"\x14INBOX_ACTION_DISMISS\x10\x13\x12\x15\n" +
 	"\x11INBOX_ACTION_BOTH\x10-2\xb8\x02\n" +
 	"\fInboxService\x12Y\n" +
 	"\tListInbox\x12\".entente.admin.v1.ListInboxRequest\x1a#.entente.admin.v1.ListInboxResponse\"\x03\x90\x02\x01\x12b\n" +
@@ -1894,9 +1919,10 @@ var file_entente_admin_v1_agent_inbox_proto_goTypes = []any{
 	(*ResolveInboxItemResponse)(nil), // 17: entente.admin.v1.ResolveInboxItemResponse
 	nil,                              // 18: entente.admin.v1.ResolveInboxItemRequest.PairsEntry
 	(*timestamppb.Timestamp)(nil),    // 19: google.protobuf.Timestamp
-	(UnappliedReason)(0),             // 20: entente.admin.v1.UnappliedReason
-	(*ValueChoice)(nil),              // 21: entente.admin.v1.ValueChoice
-	(*ChangeLinkResponse)(nil),       // 22: entente.admin.v1.ChangeLinkResponse
+	(*PartnerStep)(nil),              // 20: entente.admin.v1.PartnerStep
+	(UnappliedReason)(0),             // 21: entente.admin.v1.UnappliedReason
+	(*ValueChoice)(nil),              // 22: entente.admin.v1.ValueChoice
+	(*ChangeLinkResponse)(nil),       // 23: entente.admin.v1.ChangeLinkResponse
 }
 var file_entente_admin_v1_agent_inbox_proto_depIdxs = []int32{
 	1,  // 0: entente.admin.v1.InboxItem.kind:type_name -> entente.admin.v1.InboxItem.Kind
@@ -1908,39 +1934,40 @@ var file_entente_admin_v1_agent_inbox_proto_depIdxs = []int32{
 	6,  // 6: entente.admin.v1.InboxItem.values:type_name -> entente.admin.v1.InboxValue
 	7,  // 7: entente.admin.v1.InboxItem.example:type_name -> entente.admin.v1.InboxRecord
 	0,  // 8: entente.admin.v1.InboxItem.actions:type_name -> entente.admin.v1.InboxAction
-	19, // 9: entente.admin.v1.InboxValue.at:type_name -> google.protobuf.Timestamp
-	10, // 10: entente.admin.v1.InboxRecord.copies:type_name -> entente.admin.v1.InboxCopy
-	5,  // 11: entente.admin.v1.InboxRecord.field:type_name -> entente.admin.v1.InboxField
-	6,  // 12: entente.admin.v1.InboxRecord.waiting:type_name -> entente.admin.v1.InboxValue
-	6,  // 13: entente.admin.v1.InboxRecord.current:type_name -> entente.admin.v1.InboxValue
-	19, // 14: entente.admin.v1.InboxRecord.since:type_name -> google.protobuf.Timestamp
-	0,  // 15: entente.admin.v1.InboxRecord.actions:type_name -> entente.admin.v1.InboxAction
-	0,  // 16: entente.admin.v1.InboxRecord.decision:type_name -> entente.admin.v1.InboxAction
-	20, // 17: entente.admin.v1.InboxRecord.unapplied:type_name -> entente.admin.v1.UnappliedReason
-	8,  // 18: entente.admin.v1.InboxRecord.rows:type_name -> entente.admin.v1.InboxRow
-	4,  // 19: entente.admin.v1.InboxRow.system:type_name -> entente.admin.v1.InboxSystem
-	9,  // 20: entente.admin.v1.InboxRow.columns:type_name -> entente.admin.v1.InboxColumn
-	4,  // 21: entente.admin.v1.InboxCopy.system:type_name -> entente.admin.v1.InboxSystem
-	6,  // 22: entente.admin.v1.InboxCopy.present:type_name -> entente.admin.v1.InboxValue
-	3,  // 23: entente.admin.v1.ListInboxResponse.items:type_name -> entente.admin.v1.InboxItem
-	3,  // 24: entente.admin.v1.GetInboxItemResponse.item:type_name -> entente.admin.v1.InboxItem
-	7,  // 25: entente.admin.v1.GetInboxItemResponse.records:type_name -> entente.admin.v1.InboxRecord
-	15, // 26: entente.admin.v1.GetInboxItemResponse.choices:type_name -> entente.admin.v1.InboxChoices
-	21, // 27: entente.admin.v1.InboxChoices.values:type_name -> entente.admin.v1.ValueChoice
-	0,  // 28: entente.admin.v1.ResolveInboxItemRequest.action:type_name -> entente.admin.v1.InboxAction
-	18, // 29: entente.admin.v1.ResolveInboxItemRequest.pairs:type_name -> entente.admin.v1.ResolveInboxItemRequest.PairsEntry
-	22, // 30: entente.admin.v1.ResolveInboxItemResponse.preview:type_name -> entente.admin.v1.ChangeLinkResponse
-	11, // 31: entente.admin.v1.InboxService.ListInbox:input_type -> entente.admin.v1.ListInboxRequest
-	13, // 32: entente.admin.v1.InboxService.GetInboxItem:input_type -> entente.admin.v1.GetInboxItemRequest
-	16, // 33: entente.admin.v1.InboxService.ResolveInboxItem:input_type -> entente.admin.v1.ResolveInboxItemRequest
-	12, // 34: entente.admin.v1.InboxService.ListInbox:output_type -> entente.admin.v1.ListInboxResponse
-	14, // 35: entente.admin.v1.InboxService.GetInboxItem:output_type -> entente.admin.v1.GetInboxItemResponse
-	17, // 36: entente.admin.v1.InboxService.ResolveInboxItem:output_type -> entente.admin.v1.ResolveInboxItemResponse
-	34, // [34:37] is the sub-list for method output_type
-	31, // [31:34] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	20, // 9: entente.admin.v1.InboxItem.step:type_name -> entente.admin.v1.PartnerStep
+	19, // 10: entente.admin.v1.InboxValue.at:type_name -> google.protobuf.Timestamp
+	10, // 11: entente.admin.v1.InboxRecord.copies:type_name -> entente.admin.v1.InboxCopy
+	5,  // 12: entente.admin.v1.InboxRecord.field:type_name -> entente.admin.v1.InboxField
+	6,  // 13: entente.admin.v1.InboxRecord.waiting:type_name -> entente.admin.v1.InboxValue
+	6,  // 14: entente.admin.v1.InboxRecord.current:type_name -> entente.admin.v1.InboxValue
+	19, // 15: entente.admin.v1.InboxRecord.since:type_name -> google.protobuf.Timestamp
+	0,  // 16: entente.admin.v1.InboxRecord.actions:type_name -> entente.admin.v1.InboxAction
+	0,  // 17: entente.admin.v1.InboxRecord.decision:type_name -> entente.admin.v1.InboxAction
+	21, // 18: entente.admin.v1.InboxRecord.unapplied:type_name -> entente.admin.v1.UnappliedReason
+	8,  // 19: entente.admin.v1.InboxRecord.rows:type_name -> entente.admin.v1.InboxRow
+	4,  // 20: entente.admin.v1.InboxRow.system:type_name -> entente.admin.v1.InboxSystem
+	9,  // 21: entente.admin.v1.InboxRow.columns:type_name -> entente.admin.v1.InboxColumn
+	4,  // 22: entente.admin.v1.InboxCopy.system:type_name -> entente.admin.v1.InboxSystem
+	6,  // 23: entente.admin.v1.InboxCopy.present:type_name -> entente.admin.v1.InboxValue
+	3,  // 24: entente.admin.v1.ListInboxResponse.items:type_name -> entente.admin.v1.InboxItem
+	3,  // 25: entente.admin.v1.GetInboxItemResponse.item:type_name -> entente.admin.v1.InboxItem
+	7,  // 26: entente.admin.v1.GetInboxItemResponse.records:type_name -> entente.admin.v1.InboxRecord
+	15, // 27: entente.admin.v1.GetInboxItemResponse.choices:type_name -> entente.admin.v1.InboxChoices
+	22, // 28: entente.admin.v1.InboxChoices.values:type_name -> entente.admin.v1.ValueChoice
+	0,  // 29: entente.admin.v1.ResolveInboxItemRequest.action:type_name -> entente.admin.v1.InboxAction
+	18, // 30: entente.admin.v1.ResolveInboxItemRequest.pairs:type_name -> entente.admin.v1.ResolveInboxItemRequest.PairsEntry
+	23, // 31: entente.admin.v1.ResolveInboxItemResponse.preview:type_name -> entente.admin.v1.ChangeLinkResponse
+	11, // 32: entente.admin.v1.InboxService.ListInbox:input_type -> entente.admin.v1.ListInboxRequest
+	13, // 33: entente.admin.v1.InboxService.GetInboxItem:input_type -> entente.admin.v1.GetInboxItemRequest
+	16, // 34: entente.admin.v1.InboxService.ResolveInboxItem:input_type -> entente.admin.v1.ResolveInboxItemRequest
+	12, // 35: entente.admin.v1.InboxService.ListInbox:output_type -> entente.admin.v1.ListInboxResponse
+	14, // 36: entente.admin.v1.InboxService.GetInboxItem:output_type -> entente.admin.v1.GetInboxItemResponse
+	17, // 37: entente.admin.v1.InboxService.ResolveInboxItem:output_type -> entente.admin.v1.ResolveInboxItemResponse
+	35, // [35:38] is the sub-list for method output_type
+	32, // [32:35] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_inbox_proto_init() }
@@ -1951,6 +1978,7 @@ func file_entente_admin_v1_agent_inbox_proto_init() {
 	file_entente_admin_v1_agent_mapping_proto_init()
 	file_entente_admin_v1_agent_records_proto_init()
 	file_entente_admin_v1_agent_summary_proto_init()
+	file_entente_admin_v1_common_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -128,7 +128,9 @@ type PactInfo struct {
 	// True after a start, until the hub has sent its pacts or an attempt has failed.
 	Connecting bool `protobuf:"varint,10,opt,name=connecting,proto3" json:"connecting,omitempty"`
 	// The name of the pact's hub in the agent's file, or empty for the first hub.
-	Hub           string `protobuf:"bytes,11,opt,name=hub,proto3" json:"hub,omitempty"`
+	Hub string `protobuf:"bytes,11,opt,name=hub,proto3" json:"hub,omitempty"`
+	// Who has ended the pact for this site, which may be the site itself. Unset while it takes part.
+	Ending        *PartnerStep `protobuf:"bytes,12,opt,name=ending,proto3" json:"ending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -238,6 +240,13 @@ func (x *PactInfo) GetHub() string {
 		return x.Hub
 	}
 	return ""
+}
+
+func (x *PactInfo) GetEnding() *PartnerStep {
+	if x != nil {
+		return x.Ending
+	}
+	return nil
 }
 
 // PactVersion is a version that is proposed or has taken effect.
@@ -2723,7 +2732,7 @@ var File_entente_admin_v1_agent_pacts_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x80\x04\n" +
+	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb7\x04\n" +
 	"\bPactInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.entente.admin.v1.PactStateR\x05state\x125\n" +
@@ -2738,7 +2747,8 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"connecting\x18\n" +
 	" \x01(\bR\n" +
 	"connecting\x12\x10\n" +
-	"\x03hub\x18\v \x01(\tR\x03hub\"\xfe\x03\n" +
+	"\x03hub\x18\v \x01(\tR\x03hub\x125\n" +
+	"\x06ending\x18\f \x01(\v2\x1d.entente.admin.v1.PartnerStepR\x06ending\"\xfe\x03\n" +
 	"\vPactVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x1a\n" +
@@ -3005,9 +3015,10 @@ var file_entente_admin_v1_agent_pacts_proto_goTypes = []any{
 	(*CheckPactBindingsRequest)(nil),  // 41: entente.admin.v1.CheckPactBindingsRequest
 	(*CheckPactBindingsResponse)(nil), // 42: entente.admin.v1.CheckPactBindingsResponse
 	(*BindingMisfit)(nil),             // 43: entente.admin.v1.BindingMisfit
-	(*timestamppb.Timestamp)(nil),     // 44: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),       // 45: google.protobuf.Duration
-	(*Problem)(nil),                   // 46: entente.admin.v1.Problem
+	(*PartnerStep)(nil),               // 44: entente.admin.v1.PartnerStep
+	(*timestamppb.Timestamp)(nil),     // 45: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),       // 46: google.protobuf.Duration
+	(*Problem)(nil),                   // 47: entente.admin.v1.Problem
 }
 var file_entente_admin_v1_agent_pacts_proto_depIdxs = []int32{
 	0,  // 0: entente.admin.v1.PactInfo.state:type_name -> entente.admin.v1.PactState
@@ -3017,80 +3028,81 @@ var file_entente_admin_v1_agent_pacts_proto_depIdxs = []int32{
 	6,  // 4: entente.admin.v1.PactInfo.invitations:type_name -> entente.admin.v1.PactInvitation
 	7,  // 5: entente.admin.v1.PactInfo.key:type_name -> entente.admin.v1.PactKey
 	8,  // 6: entente.admin.v1.PactInfo.notices:type_name -> entente.admin.v1.PactNotice
-	3,  // 7: entente.admin.v1.PactVersion.agents:type_name -> entente.admin.v1.PactAgent
-	44, // 8: entente.admin.v1.PactVersion.proposed_at:type_name -> google.protobuf.Timestamp
-	4,  // 9: entente.admin.v1.PactVersion.signatures:type_name -> entente.admin.v1.PactSignature
-	5,  // 10: entente.admin.v1.PactVersion.rejection:type_name -> entente.admin.v1.PactRejection
-	3,  // 11: entente.admin.v1.PactSignature.signer:type_name -> entente.admin.v1.PactAgent
-	44, // 12: entente.admin.v1.PactSignature.at:type_name -> google.protobuf.Timestamp
-	4,  // 13: entente.admin.v1.PactRejection.signature:type_name -> entente.admin.v1.PactSignature
-	4,  // 14: entente.admin.v1.PactInvitation.inviter:type_name -> entente.admin.v1.PactSignature
-	44, // 15: entente.admin.v1.PactInvitation.expires_at:type_name -> google.protobuf.Timestamp
-	3,  // 16: entente.admin.v1.PactInvitation.agents:type_name -> entente.admin.v1.PactAgent
-	44, // 17: entente.admin.v1.PactKey.created_at:type_name -> google.protobuf.Timestamp
-	1,  // 18: entente.admin.v1.ListPactsResponse.pacts:type_name -> entente.admin.v1.PactInfo
-	3,  // 19: entente.admin.v1.ListPactsResponse.self:type_name -> entente.admin.v1.PactAgent
-	1,  // 20: entente.admin.v1.GetPactResponse.pact:type_name -> entente.admin.v1.PactInfo
-	3,  // 21: entente.admin.v1.GetPactResponse.self:type_name -> entente.admin.v1.PactAgent
-	45, // 22: entente.admin.v1.CreateInvitationRequest.ttl:type_name -> google.protobuf.Duration
-	6,  // 23: entente.admin.v1.CreateInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
-	6,  // 24: entente.admin.v1.CancelInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
-	6,  // 25: entente.admin.v1.OpenInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
-	6,  // 26: entente.admin.v1.PreviewInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
-	3,  // 27: entente.admin.v1.PreviewInvitationResponse.self:type_name -> entente.admin.v1.PactAgent
-	1,  // 28: entente.admin.v1.AcceptInvitationResponse.pact:type_name -> entente.admin.v1.PactInfo
-	2,  // 29: entente.admin.v1.ProposePactResponse.proposal:type_name -> entente.admin.v1.PactVersion
-	1,  // 30: entente.admin.v1.ProposePactResponse.pact:type_name -> entente.admin.v1.PactInfo
-	1,  // 31: entente.admin.v1.AcceptProposalResponse.pact:type_name -> entente.admin.v1.PactInfo
-	1,  // 32: entente.admin.v1.RejectProposalResponse.pact:type_name -> entente.admin.v1.PactInfo
-	1,  // 33: entente.admin.v1.LeavePactResponse.pact:type_name -> entente.admin.v1.PactInfo
-	2,  // 34: entente.admin.v1.RemoveFromPactResponse.proposal:type_name -> entente.admin.v1.PactVersion
-	1,  // 35: entente.admin.v1.RemoveFromPactResponse.pact:type_name -> entente.admin.v1.PactInfo
-	1,  // 36: entente.admin.v1.RotatePactKeysResponse.pact:type_name -> entente.admin.v1.PactInfo
-	1,  // 37: entente.admin.v1.RestoreTrustResponse.pact:type_name -> entente.admin.v1.PactInfo
-	1,  // 38: entente.admin.v1.ErasePactResponse.pact:type_name -> entente.admin.v1.PactInfo
-	1,  // 39: entente.admin.v1.CreatePactResponse.pact:type_name -> entente.admin.v1.PactInfo
-	43, // 40: entente.admin.v1.CheckPactBindingsResponse.misfits:type_name -> entente.admin.v1.BindingMisfit
-	46, // 41: entente.admin.v1.BindingMisfit.findings:type_name -> entente.admin.v1.Problem
-	9,  // 42: entente.admin.v1.PactService.ListPacts:input_type -> entente.admin.v1.ListPactsRequest
-	11, // 43: entente.admin.v1.PactService.GetPact:input_type -> entente.admin.v1.GetPactRequest
-	13, // 44: entente.admin.v1.PactService.CreateInvitation:input_type -> entente.admin.v1.CreateInvitationRequest
-	15, // 45: entente.admin.v1.PactService.CancelInvitation:input_type -> entente.admin.v1.CancelInvitationRequest
-	17, // 46: entente.admin.v1.PactService.OpenInvitation:input_type -> entente.admin.v1.OpenInvitationRequest
-	19, // 47: entente.admin.v1.PactService.PreviewInvitation:input_type -> entente.admin.v1.PreviewInvitationRequest
-	21, // 48: entente.admin.v1.PactService.AcceptInvitation:input_type -> entente.admin.v1.AcceptInvitationRequest
-	23, // 49: entente.admin.v1.PactService.ProposePact:input_type -> entente.admin.v1.ProposePactRequest
-	25, // 50: entente.admin.v1.PactService.AcceptProposal:input_type -> entente.admin.v1.AcceptProposalRequest
-	27, // 51: entente.admin.v1.PactService.RejectProposal:input_type -> entente.admin.v1.RejectProposalRequest
-	29, // 52: entente.admin.v1.PactService.LeavePact:input_type -> entente.admin.v1.LeavePactRequest
-	31, // 53: entente.admin.v1.PactService.RemoveFromPact:input_type -> entente.admin.v1.RemoveFromPactRequest
-	33, // 54: entente.admin.v1.PactService.RotatePactKeys:input_type -> entente.admin.v1.RotatePactKeysRequest
-	35, // 55: entente.admin.v1.PactService.RestoreTrust:input_type -> entente.admin.v1.RestoreTrustRequest
-	39, // 56: entente.admin.v1.PactService.CreatePact:input_type -> entente.admin.v1.CreatePactRequest
-	41, // 57: entente.admin.v1.PactService.CheckPactBindings:input_type -> entente.admin.v1.CheckPactBindingsRequest
-	37, // 58: entente.admin.v1.PactService.ErasePact:input_type -> entente.admin.v1.ErasePactRequest
-	10, // 59: entente.admin.v1.PactService.ListPacts:output_type -> entente.admin.v1.ListPactsResponse
-	12, // 60: entente.admin.v1.PactService.GetPact:output_type -> entente.admin.v1.GetPactResponse
-	14, // 61: entente.admin.v1.PactService.CreateInvitation:output_type -> entente.admin.v1.CreateInvitationResponse
-	16, // 62: entente.admin.v1.PactService.CancelInvitation:output_type -> entente.admin.v1.CancelInvitationResponse
-	18, // 63: entente.admin.v1.PactService.OpenInvitation:output_type -> entente.admin.v1.OpenInvitationResponse
-	20, // 64: entente.admin.v1.PactService.PreviewInvitation:output_type -> entente.admin.v1.PreviewInvitationResponse
-	22, // 65: entente.admin.v1.PactService.AcceptInvitation:output_type -> entente.admin.v1.AcceptInvitationResponse
-	24, // 66: entente.admin.v1.PactService.ProposePact:output_type -> entente.admin.v1.ProposePactResponse
-	26, // 67: entente.admin.v1.PactService.AcceptProposal:output_type -> entente.admin.v1.AcceptProposalResponse
-	28, // 68: entente.admin.v1.PactService.RejectProposal:output_type -> entente.admin.v1.RejectProposalResponse
-	30, // 69: entente.admin.v1.PactService.LeavePact:output_type -> entente.admin.v1.LeavePactResponse
-	32, // 70: entente.admin.v1.PactService.RemoveFromPact:output_type -> entente.admin.v1.RemoveFromPactResponse
-	34, // 71: entente.admin.v1.PactService.RotatePactKeys:output_type -> entente.admin.v1.RotatePactKeysResponse
-	36, // 72: entente.admin.v1.PactService.RestoreTrust:output_type -> entente.admin.v1.RestoreTrustResponse
-	40, // 73: entente.admin.v1.PactService.CreatePact:output_type -> entente.admin.v1.CreatePactResponse
-	42, // 74: entente.admin.v1.PactService.CheckPactBindings:output_type -> entente.admin.v1.CheckPactBindingsResponse
-	38, // 75: entente.admin.v1.PactService.ErasePact:output_type -> entente.admin.v1.ErasePactResponse
-	59, // [59:76] is the sub-list for method output_type
-	42, // [42:59] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	44, // 7: entente.admin.v1.PactInfo.ending:type_name -> entente.admin.v1.PartnerStep
+	3,  // 8: entente.admin.v1.PactVersion.agents:type_name -> entente.admin.v1.PactAgent
+	45, // 9: entente.admin.v1.PactVersion.proposed_at:type_name -> google.protobuf.Timestamp
+	4,  // 10: entente.admin.v1.PactVersion.signatures:type_name -> entente.admin.v1.PactSignature
+	5,  // 11: entente.admin.v1.PactVersion.rejection:type_name -> entente.admin.v1.PactRejection
+	3,  // 12: entente.admin.v1.PactSignature.signer:type_name -> entente.admin.v1.PactAgent
+	45, // 13: entente.admin.v1.PactSignature.at:type_name -> google.protobuf.Timestamp
+	4,  // 14: entente.admin.v1.PactRejection.signature:type_name -> entente.admin.v1.PactSignature
+	4,  // 15: entente.admin.v1.PactInvitation.inviter:type_name -> entente.admin.v1.PactSignature
+	45, // 16: entente.admin.v1.PactInvitation.expires_at:type_name -> google.protobuf.Timestamp
+	3,  // 17: entente.admin.v1.PactInvitation.agents:type_name -> entente.admin.v1.PactAgent
+	45, // 18: entente.admin.v1.PactKey.created_at:type_name -> google.protobuf.Timestamp
+	1,  // 19: entente.admin.v1.ListPactsResponse.pacts:type_name -> entente.admin.v1.PactInfo
+	3,  // 20: entente.admin.v1.ListPactsResponse.self:type_name -> entente.admin.v1.PactAgent
+	1,  // 21: entente.admin.v1.GetPactResponse.pact:type_name -> entente.admin.v1.PactInfo
+	3,  // 22: entente.admin.v1.GetPactResponse.self:type_name -> entente.admin.v1.PactAgent
+	46, // 23: entente.admin.v1.CreateInvitationRequest.ttl:type_name -> google.protobuf.Duration
+	6,  // 24: entente.admin.v1.CreateInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
+	6,  // 25: entente.admin.v1.CancelInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
+	6,  // 26: entente.admin.v1.OpenInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
+	6,  // 27: entente.admin.v1.PreviewInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
+	3,  // 28: entente.admin.v1.PreviewInvitationResponse.self:type_name -> entente.admin.v1.PactAgent
+	1,  // 29: entente.admin.v1.AcceptInvitationResponse.pact:type_name -> entente.admin.v1.PactInfo
+	2,  // 30: entente.admin.v1.ProposePactResponse.proposal:type_name -> entente.admin.v1.PactVersion
+	1,  // 31: entente.admin.v1.ProposePactResponse.pact:type_name -> entente.admin.v1.PactInfo
+	1,  // 32: entente.admin.v1.AcceptProposalResponse.pact:type_name -> entente.admin.v1.PactInfo
+	1,  // 33: entente.admin.v1.RejectProposalResponse.pact:type_name -> entente.admin.v1.PactInfo
+	1,  // 34: entente.admin.v1.LeavePactResponse.pact:type_name -> entente.admin.v1.PactInfo
+	2,  // 35: entente.admin.v1.RemoveFromPactResponse.proposal:type_name -> entente.admin.v1.PactVersion
+	1,  // 36: entente.admin.v1.RemoveFromPactResponse.pact:type_name -> entente.admin.v1.PactInfo
+	1,  // 37: entente.admin.v1.RotatePactKeysResponse.pact:type_name -> entente.admin.v1.PactInfo
+	1,  // 38: entente.admin.v1.RestoreTrustResponse.pact:type_name -> entente.admin.v1.PactInfo
+	1,  // 39: entente.admin.v1.ErasePactResponse.pact:type_name -> entente.admin.v1.PactInfo
+	1,  // 40: entente.admin.v1.CreatePactResponse.pact:type_name -> entente.admin.v1.PactInfo
+	43, // 41: entente.admin.v1.CheckPactBindingsResponse.misfits:type_name -> entente.admin.v1.BindingMisfit
+	47, // 42: entente.admin.v1.BindingMisfit.findings:type_name -> entente.admin.v1.Problem
+	9,  // 43: entente.admin.v1.PactService.ListPacts:input_type -> entente.admin.v1.ListPactsRequest
+	11, // 44: entente.admin.v1.PactService.GetPact:input_type -> entente.admin.v1.GetPactRequest
+	13, // 45: entente.admin.v1.PactService.CreateInvitation:input_type -> entente.admin.v1.CreateInvitationRequest
+	15, // 46: entente.admin.v1.PactService.CancelInvitation:input_type -> entente.admin.v1.CancelInvitationRequest
+	17, // 47: entente.admin.v1.PactService.OpenInvitation:input_type -> entente.admin.v1.OpenInvitationRequest
+	19, // 48: entente.admin.v1.PactService.PreviewInvitation:input_type -> entente.admin.v1.PreviewInvitationRequest
+	21, // 49: entente.admin.v1.PactService.AcceptInvitation:input_type -> entente.admin.v1.AcceptInvitationRequest
+	23, // 50: entente.admin.v1.PactService.ProposePact:input_type -> entente.admin.v1.ProposePactRequest
+	25, // 51: entente.admin.v1.PactService.AcceptProposal:input_type -> entente.admin.v1.AcceptProposalRequest
+	27, // 52: entente.admin.v1.PactService.RejectProposal:input_type -> entente.admin.v1.RejectProposalRequest
+	29, // 53: entente.admin.v1.PactService.LeavePact:input_type -> entente.admin.v1.LeavePactRequest
+	31, // 54: entente.admin.v1.PactService.RemoveFromPact:input_type -> entente.admin.v1.RemoveFromPactRequest
+	33, // 55: entente.admin.v1.PactService.RotatePactKeys:input_type -> entente.admin.v1.RotatePactKeysRequest
+	35, // 56: entente.admin.v1.PactService.RestoreTrust:input_type -> entente.admin.v1.RestoreTrustRequest
+	39, // 57: entente.admin.v1.PactService.CreatePact:input_type -> entente.admin.v1.CreatePactRequest
+	41, // 58: entente.admin.v1.PactService.CheckPactBindings:input_type -> entente.admin.v1.CheckPactBindingsRequest
+	37, // 59: entente.admin.v1.PactService.ErasePact:input_type -> entente.admin.v1.ErasePactRequest
+	10, // 60: entente.admin.v1.PactService.ListPacts:output_type -> entente.admin.v1.ListPactsResponse
+	12, // 61: entente.admin.v1.PactService.GetPact:output_type -> entente.admin.v1.GetPactResponse
+	14, // 62: entente.admin.v1.PactService.CreateInvitation:output_type -> entente.admin.v1.CreateInvitationResponse
+	16, // 63: entente.admin.v1.PactService.CancelInvitation:output_type -> entente.admin.v1.CancelInvitationResponse
+	18, // 64: entente.admin.v1.PactService.OpenInvitation:output_type -> entente.admin.v1.OpenInvitationResponse
+	20, // 65: entente.admin.v1.PactService.PreviewInvitation:output_type -> entente.admin.v1.PreviewInvitationResponse
+	22, // 66: entente.admin.v1.PactService.AcceptInvitation:output_type -> entente.admin.v1.AcceptInvitationResponse
+	24, // 67: entente.admin.v1.PactService.ProposePact:output_type -> entente.admin.v1.ProposePactResponse
+	26, // 68: entente.admin.v1.PactService.AcceptProposal:output_type -> entente.admin.v1.AcceptProposalResponse
+	28, // 69: entente.admin.v1.PactService.RejectProposal:output_type -> entente.admin.v1.RejectProposalResponse
+	30, // 70: entente.admin.v1.PactService.LeavePact:output_type -> entente.admin.v1.LeavePactResponse
+	32, // 71: entente.admin.v1.PactService.RemoveFromPact:output_type -> entente.admin.v1.RemoveFromPactResponse
+	34, // 72: entente.admin.v1.PactService.RotatePactKeys:output_type -> entente.admin.v1.RotatePactKeysResponse
+	36, // 73: entente.admin.v1.PactService.RestoreTrust:output_type -> entente.admin.v1.RestoreTrustResponse
+	40, // 74: entente.admin.v1.PactService.CreatePact:output_type -> entente.admin.v1.CreatePactResponse
+	42, // 75: entente.admin.v1.PactService.CheckPactBindings:output_type -> entente.admin.v1.CheckPactBindingsResponse
+	38, // 76: entente.admin.v1.PactService.ErasePact:output_type -> entente.admin.v1.ErasePactResponse
+	60, // [60:77] is the sub-list for method output_type
+	43, // [43:60] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_pacts_proto_init() }

@@ -200,7 +200,15 @@ type Problem struct {
 	// The key that is wrong: in a file, such as "/fields/status", or in a request, such as "secret" or a ConnectorSetting.key.
 	Path string `protobuf:"bytes,19,opt,name=path,proto3" json:"path,omitempty"`
 	// In a request with several sides, the index of the one that has the key.
-	Side          uint32 `protobuf:"varint,20,opt,name=side,proto3" json:"side,omitempty"`
+	Side uint32 `protobuf:"varint,20,opt,name=side,proto3" json:"side,omitempty"`
+	// The affected systems, if the subject is their connection and others of its systems may be well.
+	Systems []string `protobuf:"bytes,21,rep,name=systems,proto3" json:"systems,omitempty"`
+	// What a connector has found that must be changed in its system. The message has it too.
+	Cause string `protobuf:"bytes,22,opt,name=cause,proto3" json:"cause,omitempty"`
+	// Set if the problem is about an invitation, a proposal, a rejection or a departure.
+	Step *PartnerStep `protobuf:"bytes,23,opt,name=step,proto3" json:"step,omitempty"`
+	// True if a person can take the problem off the list, with INBOX_ACTION_DISMISS.
+	Dismissible   bool `protobuf:"varint,24,opt,name=dismissible,proto3" json:"dismissible,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -375,6 +383,115 @@ func (x *Problem) GetSide() uint32 {
 	return 0
 }
 
+func (x *Problem) GetSystems() []string {
+	if x != nil {
+		return x.Systems
+	}
+	return nil
+}
+
+func (x *Problem) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *Problem) GetStep() *PartnerStep {
+	if x != nil {
+		return x.Step
+	}
+	return nil
+}
+
+func (x *Problem) GetDismissible() bool {
+	if x != nil {
+		return x.Dismissible
+	}
+	return false
+}
+
+// PartnerStep is a step in the life of a partnership, which a site has taken or is expected to take.
+type PartnerStep struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Site  string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
+	// When the step was taken or asked for, by the clock of its signer. Unset if that is not known.
+	At *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
+	// The site's own words. They are untrusted text.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The fields that a proposal adds, if it changes nothing else.
+	Fields []string `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"`
+	// True if the step has ended the sync for the site that responds.
+	Ends          bool `protobuf:"varint,5,opt,name=ends,proto3" json:"ends,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartnerStep) Reset() {
+	*x = PartnerStep{}
+	mi := &file_entente_admin_v1_common_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartnerStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartnerStep) ProtoMessage() {}
+
+func (x *PartnerStep) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_common_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartnerStep.ProtoReflect.Descriptor instead.
+func (*PartnerStep) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *PartnerStep) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *PartnerStep) GetAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.At
+	}
+	return nil
+}
+
+func (x *PartnerStep) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *PartnerStep) GetFields() []string {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+func (x *PartnerStep) GetEnds() bool {
+	if x != nil {
+		return x.Ends
+	}
+	return false
+}
+
 var File_entente_admin_v1_common_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_common_proto_rawDesc = "" +
@@ -383,7 +500,7 @@ const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\vErrorDetail\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xc5\x05\n" +
+	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xca\x06\n" +
 	"\aProblem\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12>\n" +
 	"\bseverity\x18\x02 \x01(\x0e2\".entente.admin.v1.Problem.SeverityR\bseverity\x120\n" +
@@ -405,14 +522,24 @@ const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\x04line\x18\x11 \x01(\rR\x04line\x12\x16\n" +
 	"\x06column\x18\x12 \x01(\rR\x06column\x12\x12\n" +
 	"\x04path\x18\x13 \x01(\tR\x04path\x12\x12\n" +
-	"\x04side\x18\x14 \x01(\rR\x04side\"\xa1\x01\n" +
+	"\x04side\x18\x14 \x01(\rR\x04side\x12\x18\n" +
+	"\asystems\x18\x15 \x03(\tR\asystems\x12\x14\n" +
+	"\x05cause\x18\x16 \x01(\tR\x05cause\x121\n" +
+	"\x04step\x18\x17 \x01(\v2\x1d.entente.admin.v1.PartnerStepR\x04step\x12 \n" +
+	"\vdismissible\x18\x18 \x01(\bR\vdismissible\"\xa1\x01\n" +
 	"\bSeverity\x12\x18\n" +
 	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x0fSEVERITY_PASSED\x10\xfe\xff\xff\xff\xff\xff\xff\xff\xff\x01\x12\x1d\n" +
 	"\x10SEVERITY_SKIPPED\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x12\x11\n" +
 	"\rSEVERITY_INFO\x10\x01\x12\x14\n" +
 	"\x10SEVERITY_WARNING\x10\x02\x12\x15\n" +
-	"\x11SEVERITY_CRITICAL\x10\x03B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\x11SEVERITY_CRITICAL\x10\x03\"\x91\x01\n" +
+	"\vPartnerStep\x12\x12\n" +
+	"\x04site\x18\x01 \x01(\tR\x04site\x12*\n" +
+	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06fields\x18\x04 \x03(\tR\x06fields\x12\x12\n" +
+	"\x04ends\x18\x05 \x01(\bR\x04endsB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_common_proto_rawDescOnce sync.Once
@@ -427,21 +554,24 @@ func file_entente_admin_v1_common_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_admin_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_entente_admin_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_entente_admin_v1_common_proto_goTypes = []any{
 	(Problem_Severity)(0),         // 0: entente.admin.v1.Problem.Severity
 	(*ErrorDetail)(nil),           // 1: entente.admin.v1.ErrorDetail
 	(*Problem)(nil),               // 2: entente.admin.v1.Problem
-	(*timestamppb.Timestamp)(nil), // 3: google.protobuf.Timestamp
+	(*PartnerStep)(nil),           // 3: entente.admin.v1.PartnerStep
+	(*timestamppb.Timestamp)(nil), // 4: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_common_proto_depIdxs = []int32{
 	0, // 0: entente.admin.v1.Problem.severity:type_name -> entente.admin.v1.Problem.Severity
-	3, // 1: entente.admin.v1.Problem.since:type_name -> google.protobuf.Timestamp
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	4, // 1: entente.admin.v1.Problem.since:type_name -> google.protobuf.Timestamp
+	3, // 2: entente.admin.v1.Problem.step:type_name -> entente.admin.v1.PartnerStep
+	4, // 3: entente.admin.v1.PartnerStep.at:type_name -> google.protobuf.Timestamp
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_common_proto_init() }
@@ -455,7 +585,7 @@ func file_entente_admin_v1_common_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_common_proto_rawDesc), len(file_entente_admin_v1_common_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
