@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/bench/rig"
 	_ "github.com/entente-sync/entente/connectors/sqlite" // for its driver
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -116,6 +117,26 @@ func resolve(t *testing.T, api *admin.API, code string, action adminv1.InboxActi
 	item := lists.FindBy(resp.Items, (*adminv1.InboxItem).GetCode, code)
 	_, err = api.ResolveInboxItem(t.Context(), &adminv1.ResolveInboxItemRequest{Id: item.GetId(), Action: action})
 	check(t, err)
+}
+
+func TestBrokenFileStopsOnlyItsOwnSync(t *testing.T) {
+	const rows = "sku,name\nA,a\n"
+	s := up(t, rows)
+	s.Write("files/bad.csv", rows)
+	s.create("csv:items.csv", "files/shop.db")
+	s.create("csv:bad.csv", "files/other.db")
+	s.awaitTable("sku", "A")
+
+	s.Write("files/bad.csv", "Our prices\n"+rows)
+	s.awaitInbox(admin.CodeSystemWarning + "×1")
+	items, err := s.API().Inbox(t.Context())
+	check(t, err)
+	item := items[0]
+	if text := inboxtext.Of(item); len(item.Pacts) != 1 || !strings.Contains(item.System.Title, "bad.csv") || item.Cause == "" {
+		t.Errorf("%+v\n%v", text, item)
+	} else {
+		t.Log(text.Headline)
+	}
 }
 
 func TestDeletesOfANewSync(t *testing.T) {

@@ -42,18 +42,16 @@ type company struct {
 	metrics string
 }
 
-// startCompany runs "entente up" with a system.
-func startCompany(t *testing.T, binary string, system *day.Company, flags ...string) *company {
+func startCompany(t *testing.T, binary string, flags ...string) *company {
 	dir := rig.Dir(t)
 	must(t, start(t, binary, dir, flags...).Stop(time.Minute))
 	c := &company{metrics: addMetricsPort(t, filepath.Join(dir, "agent.yaml"))}
 	c.instance = start(t, binary, dir, flags...)
-	c.connect(system)
 	return c
 }
 
 // checkPages follows every link from the first page, and returns the text of each page by its address. It requests one
-// address for each path and set of parameters. It leaves out the setup, whose pages begin a new sync.
+// address for each path and set of parameters. It leaves out the manual, and the setup, which begins a new sync.
 func (c *company) checkPages() map[string]string {
 	c.t.Helper()
 	pages, seen, queue := map[string]string{}, map[string]bool{}, []string{"/"}
@@ -79,7 +77,7 @@ func (c *company) checkPages() map[string]string {
 			link, err := resp.Request.URL.Parse(html.UnescapeString(m[1]))
 			must(c.t, err)
 			kind := fmt.Sprint(link.Path, lists.SortedKeys(link.Query()))
-			if !seen[kind] && link.Path != "/" && !strings.HasPrefix(link.Path, "/setup") && !strings.HasPrefix(link.Path, "/manual") {
+			if !seen[kind] && link.Path != "/" && !strings.HasPrefix(link.Path, "/setup") && !strings.HasPrefix(link.Path, "/docs/") {
 				seen[kind], queue = true, append(queue, link.RequestURI())
 			}
 		}
@@ -153,15 +151,15 @@ func TestBothCompaniesSeeEachStateOfAPartnership(t *testing.T) {
 	t.Parallel()
 	const name, title, refusal, farewell = "ticket", "Printer is on fire", "We plan elsewhere", "The contract is over"
 	binary := rig.Binary(t)
-	jira, other := day.Simulate(t, "jira", false), day.Simulate(t, "jira", false)
+	jira, other := day.Simulate(t, "jira", false), day.Simulate(t, "servicenow", false)
 	_, err := jira.System.Create(t.Context(), map[string]string{"title": title})
 	must(t, err)
-	acme := startCompany(t, binary, jira, "--site", "acme")
-	code := acme.invite("globex", name, "--from", "jira:"+jira.Scope["project"], "--template", "mirror")
+	acme := startCompany(t, binary, "--site", "acme")
+	code := acme.invite("globex", name, "--from", acme.addSystem("jira", jira), "--template", "mirror")
 	acme.wantState(0, admin.CodeInvited)
 
-	globex := startCompany(t, binary, other, code)
-	globex.Entente("sync", "accept", code, "--from", "jira:"+other.Scope["project"], "--yes")
+	globex := startCompany(t, binary, code)
+	globex.Entente("sync", "accept", code, "--from", globex.addSystem("desk", other), "--yes")
 	awaitTitles(t, other, title)
 	acme.wantState(0)
 	globex.wantState(0)
@@ -170,6 +168,10 @@ func TestBothCompaniesSeeEachStateOfAPartnership(t *testing.T) {
 	acme.Entente("sync", "edit", name, "--add-field", "jira:duedate", "--yes")
 	acme.wantState(0, admin.CodeOwnProposal)
 	globex.wantState(1, admin.CodeProposal)
+	proposed, err := globex.API().GetPact(t.Context(), &adminv1.GetPactRequest{Pact: name})
+	must(t, err)
+	review := "/partners/" + name + "/proposals/" + proposed.Pact.Proposals[0].Hash
+	wantText(t, globex.read(globex.console.Get(globex.console.URL+review)), `<option value="due_date"`) // it has a time of day
 
 	globex.Entente("sync", "reject", name, "--reason", refusal)
 	wantText(t, acme.wantState(1, ledger.ErrRejected.Error())["/"], refusal)
