@@ -103,3 +103,29 @@ func TestRecordsAreFoundByEitherSidesNumber(t *testing.T) {
 		t.Errorf("CheckRecord = %v, %v", check, err)
 	}
 }
+
+func TestUnsharedRecordIsFoundByItsTitle(t *testing.T) {
+	t.Parallel()
+	desk := newDesk()
+	for _, title := range []string{"printer jams", "printer smokes", "cable"} {
+		desk.Create("ana", titled(title), time.Time{})
+	}
+	c := newConfig(t, &hub{}, desk)
+	c.Systems[0].Binding = loadBinding(t, bindingText+"match: it.title == \"cable\"\n", c.Pacts[0])
+	a := start(t, c)
+	a.waitUntilIdle(1)
+	check := func(query string) *adminv1.CheckRecordResponse {
+		resp, _ := a.CheckRecord(t.Context(), &adminv1.CheckRecordRequest{Record: query})
+		return resp
+	}
+	found := check("Smokes")
+	if found.GetTitle() != "printer smokes" || len(found.Tested) != 1 || found.Tested[0].Value != "printer smokes" {
+		t.Fatalf("by its title: %v", found)
+	}
+	if got := check("https://other.example/browse/T-2"); got != nil {
+		t.Errorf("by the address of another system: %v", got)
+	}
+	if got := check("printer"); len(got.GetMatches()) != 2 {
+		t.Errorf("by a word of two titles: %v", got)
+	}
+}

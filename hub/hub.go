@@ -292,6 +292,9 @@ func (h *Hub) RescheduleBackups(ctx context.Context, s *backup.Schedule) {
 // SetSiteStoredBytes replaces Limits.SiteStoredBytes. A full site continues with the next log entry if it has room then.
 func (h *Hub) SetSiteStoredBytes(bytes int64) { h.siteStoredBytes.Store(bytes) }
 
+// NewestBackup returns the newest scheduled backup that this node has seen as the leader. It may be zero.
+func (h *Hub) NewestBackup() backup.Info { return h.backups.Status().Newest }
+
 // MakeExtraBackup stores a backup at the destination of the scheduled ones, if there is one.
 func (h *Hub) MakeExtraBackup(ctx context.Context) error { return h.backups.RunExtra(ctx) }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -27,7 +28,9 @@ type Neighbors struct {
 	// PactAgents are the agents of all members in the pact, if the agent has it.
 	PactAgents []*adminv1.PactAgent
 	// Pacts are the agent's active pacts.
-	Pacts  []*pact.Pact
+	Pacts []*pact.Pact
+	// Ended are the pacts of Bindings that have ended, or that the agent has left. Their bindings sync nothing.
+	Ended  []crdt.Pact
 	Owners binding.Owners
 }
 
@@ -43,6 +46,7 @@ func (s *System) Neighbors(name crdt.Pact) (Neighbors, error) {
 	if service != nil {
 		_, out.PactAgents = service.Terms(name)
 		out.Pacts, _ = service.Active()
+		out.Ended = lists.Filter(lists.Map(out.Bindings, (*binding.Header).Pact), service.IsOver)
 	}
 	return out, err
 }
@@ -69,17 +73,17 @@ func openPacts(path string) (*pacts.Service, error) {
 // pact, or that competes with h for new records. spec is the connector of h. Only the first scope key is compared, which names the project, queue
 // or table. A binding that shares only the key of its records gets no warning and causes none. withinCompany is a result
 // of binding.Owners.WithinCompany.
-func ChainWarnings(spec connectors.Spec, h *binding.Header, bindings []*binding.Header, withinCompany map[crdt.Pact]bool) (warnings []string) {
+func ChainWarnings(spec connectors.Spec, h *binding.Header, bindings []*binding.Header, withinCompany map[crdt.Pact]bool) (warnings []*adminv1.Phrase) {
 	for _, b := range bindings {
 		if h.Connection() == b.Connection() && h.CompetesWith(b) {
-			warnings = append(warnings, fmt.Sprintf("%[1]s is another project of this system in the same sync. The two do not copy each other's records. "+
-				"A partner's new record is created in only one: that whose condition for sharing it meets, or else %[2]s. "+
-				"To choose, give each a condition for receiving", b.System(), min(h.System(), b.System())))
+			warnings = append(warnings, phrase.Format("%s is another project of this system in the same sync. The two do not copy each other's records. "+
+				"A partner's new record is created in only one: that whose condition for sharing it meets, or else %s. "+
+				"To choose, give each a condition for receiving", phrase.System(b.System()), phrase.System(min(h.System(), b.System()))))
 		}
 		if !SharesRecords(spec, h, b) || PassesThrough(h, b, withinCompany) {
 			continue
 		}
-		if text := describeNeighbors(h, b); text != "" {
+		if text := describeNeighbors(h, b); text != nil {
 			warnings = append(warnings, text)
 		}
 	}
@@ -91,21 +95,22 @@ func PassesThrough(h, other *binding.Header, withinCompany map[crdt.Pact]bool) b
 	return binding.Neighbor{Header: other, Partners: binding.CountPartners(withinCompany, h.Pact(), other.Pact())}.PassesThrough(h)
 }
 
-// describeNeighbors returns what a user may not expect of two bindings of the same records, or "".
-func describeNeighbors(h, other *binding.Header) string {
-	var text string
+// describeNeighbors returns what a user may not expect of two bindings of the same records, or nil.
+func describeNeighbors(h, other *binding.Header) *adminv1.Phrase {
+	var text *adminv1.Phrase
 	if h.HasSameMatch(other) {
-		text += "Both have the same label or condition, so each record that you share GOES TO BOTH; to choose between them, give one another label. "
+		text = phrase.Format(" Both have the same label or condition, so each record that you share GOES TO BOTH; to choose between them, give one another label.")
 	}
 	for _, way := range [][2]*binding.Header{{other, h}, {h, other}} {
 		if from, to := way[0], way[1]; from.Withholds(to) {
-			text += fmt.Sprintf("What arrives through %s does not go on to %s, unless the rules of %s pass it on. ", from.Pact(), to.Pact(), from.System())
+			text = phrase.Format("%s What arrives through %s does not go on to %s, unless the rules of %s pass it on.",
+				text, phrase.Sync(from.Pact()), phrase.Sync(to.Pact()), phrase.System(from.System()))
 		}
 	}
-	if text == "" {
-		return ""
+	if text == nil {
+		return nil
 	}
-	return fmt.Sprintf("%s syncs the same records in %s. %s", other.System(), other.Pact(), strings.TrimSpace(text))
+	return phrase.Format("%s syncs the same records in %s.%s", phrase.System(other.System()), phrase.Sync(other.Pact()), text)
 }
 
 // SharesRecords reports whether two bindings of one connection sync the same local records with different pacts.
@@ -231,7 +236,7 @@ func setNeighbors(in *agentFile, systems []agent.System, active []*pact.Pact, ow
 				s.Neighbors = append(s.Neighbors, n)
 			}
 			if more := ChainWarnings(spec, s.Header, []*binding.Header{other.Header}, withinCompany); len(more) > 0 {
-				warnings[s.Name] = append(warnings[s.Name], more...)
+				warnings[s.Name] = append(warnings[s.Name], lists.Map(more, phrase.Text)...)
 			}
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/proto/phrase"
+	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
 func TestChainWarnings(t *testing.T) {
@@ -39,7 +41,7 @@ func TestChainWarningStatesWhetherRecordsPass(t *testing.T) {
 		{"role: provider", "role: provider"}: false, {"", "role: desk"}: false, {"direction: send", "direction: send"}: false,
 	} {
 		globex, initech := loadHeader(t, "pact: globex\nsystem: {name: a}\n"+keys[0]), loadHeader(t, "pact: initech\nsystem: {name: a}\n"+keys[1])
-		if got := config.ChainWarnings(connectors.Spec{}, initech, []*binding.Header{globex}, nil); strings.Contains(strings.Join(got, ""), "does not go on to initech, unless") != warns {
+		if got := config.ChainWarnings(connectors.Spec{}, initech, []*binding.Header{globex}, nil); strings.Contains(strings.Join(lists.Map(got, phrase.Text), ""), "does not go on to initech, unless") != warns {
 			t.Errorf("%q: %q", keys, got)
 		}
 	}

@@ -361,14 +361,14 @@ func (set *Systems) sourceOf(s *System, addresses map[string]string, byType map[
 }
 
 // FormerPairs returns the shared records whose pairs a waiting system continues once its sync has started, if they match. It also returns
-// the former links of some local records that are among those.
+// the former links of some local records that are among those. Until a partner has joined, those are the pairs with any earlier partner.
 func (set *Systems) FormerPairs(system string, keys []connectors.Key) (ids map[crdt.RecordID]bool, links map[connectors.Key]shadow.Former, err error) {
 	s := cmp.Or(set.Running[system], draftSystem(set, system))
 	if s == nil {
 		return nil, nil, nil
 	}
 	lineage := set.sourceOf(s, addressesOf(set.config.Connections), set.configuredByType(true)).Lineage
-	if lineage.IsAlone() || len(s.Pact.Key) > 0 { // the partner is not known yet, or the records are linked by their keys
+	if len(s.Pact.Key) > 0 { // the records are linked by their keys
 		return nil, nil, nil
 	}
 	links = map[connectors.Key]shadow.Former{}

@@ -41,13 +41,14 @@ type timeline struct {
 // timelineEvent is a journal line with the register or record that it concerns.
 type timelineEvent struct {
 	journal.Line
-	key crdt.Key
+	key    crdt.Key
+	number string // of the local record, if it was unlinked
 }
 
 func opEvent(kind journal.Kind, atMillis int64, op *crdt.Op) timelineEvent {
-	return timelineEvent{journal.Line{
+	return timelineEvent{Line: journal.Line{
 		AtMillis: atMillis, Kind: kind, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp, Evidence: op.Evidence, Binding: op.Binding,
-	}, op.Key}
+	}, key: op.Key}
 }
 
 // loadTimeline reads the timeline of a record, or of a field if key names one.
@@ -137,7 +138,13 @@ func (t *timeline) addOp(op *crdt.Op) {
 func (t *timeline) loadJournal(tx store.Tx, record crdt.Key, field crdt.Field, sinceMillis int64) error {
 	writes := map[uint64]bool{}
 	return journal.Scan(tx, record.Pact, record.Record, sinceMillis, func(l journal.Line) error {
-		e := timelineEvent{l, record.Sibling(l.Field)}
+		if l.Kind == journal.FormerNumber {
+			if last := len(t.events) - 1; last >= 0 && t.events[last].Kind == journal.Unlinked {
+				t.events[last].number = l.Note
+			}
+			return nil
+		}
+		e := timelineEvent{Line: l, key: record.Sibling(l.Field)}
 		if field != "" && !t.concerns(&e, field, writes) {
 			return nil
 		}
@@ -196,7 +203,7 @@ func (t *timeline) describe(e *timelineEvent) *adminv1.TraceEvent {
 	field := t.pact.FieldOf(e.key)
 	out := &adminv1.TraceEvent{
 		At: Time(e.AtMillis), Kind: string(e.Kind), System: e.System, Field: string(field), Part: t.partName(e.key),
-		Write: e.Intent, Code: e.Code, Note: e.Note, By: e.By, Lifecycle: e.key.Field == crdt.FieldLifecycle,
+		Write: e.Intent, Code: e.Code, Note: e.Note, By: e.By, Number: e.number, Lifecycle: e.key.Field == crdt.FieldLifecycle,
 	}
 	if op, ok := t.ops[e.Op]; ok {
 		out.Version, out.By = t.env.OpVersion(t.pact, &op), cmp.Or(e.By, t.env.EntryAuthor(t.pact, &op))

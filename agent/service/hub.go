@@ -55,7 +55,7 @@ func (s Hubs) Versions(ctx context.Context, query wire.HistoryQuery) ([]wire.Ver
 // HistoryError converts the error of a query of the hub's history to an *adminrpc.Error.
 func HistoryError(err error, pactName crdt.Pact) error {
 	reason := wire.ReasonOf(err)
-	e := &adminrpc.Error{Status: adminrpc.Unavailable, Code: string(reason), Hint: "check the hub connection with: entente status"}
+	e := &adminrpc.Error{Status: adminrpc.Unavailable, Code: string(reason), Hint: "check that Entente reaches its sync server"}
 	e.Message = strings.TrimPrefix(err.Error(), e.Code+": ")
 	switch {
 	case reason == wire.ReasonHistoryDisabled:

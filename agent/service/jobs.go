@@ -64,7 +64,7 @@ func (e *Env) describeJob(tx store.Tx, system *System, j scan.Scan, out *adminv1
 func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanRequest) ([]*adminv1.Scan, error) {
 	resync := req.Kind == adminv1.Scan_KIND_RESYNC
 	if resync && req.DryRun {
-		return nil, adminrpc.Invalidf("a resync has no dry run").WithHint("list the differences with: entente verify")
+		return nil, adminrpc.Invalidf("a resync has no dry run").WithHint("list the differences instead").WithCommand("entente verify")
 	}
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
@@ -161,5 +161,5 @@ func (s *ScanService) rewindFeeds(ctx context.Context, systems []*System) error 
 }
 
 func notFound(kind, name string) error {
-	return adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no %s %q", kind, name).WithHint("use a name from: entente status --details")
+	return adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no %s %q", kind, name).WithHint("check the name").WithCommand("entente status --details")
 }

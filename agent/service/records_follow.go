@@ -157,7 +157,7 @@ func (s *RecordService) resolveFollow(ctx context.Context, req *adminv1.ChangeLi
 			WithHint("name the record by its number in the developers' system, whose binding must set share_number")
 	case len(offers) > 1:
 		return nil, adminrpc.Refusedf("link.ambiguous", "the number %q fits %d records or systems", req.Record, len(offers)).
-			WithHint("use the record's URL, or add --system")
+			WithHint("use the record's URL, or name its system").WithCommand("add --system")
 	}
 	o := offers[0]
 	c := &linkChange{record: o.to.RecordKey(o.Record), system: o.to}

@@ -22,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -87,9 +88,12 @@ func (s *RecordService) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkR
 
 func (c *linkChange) refusalError(r effect.Refusal) error {
 	if r.Code == effect.RefusedAlreadyLinked && c.local != nil {
-		return RefusalError(r, "run entente record unlink; or, for a second ticket about one bug, entente record link --follow")
+		return RefusalError(r, "unlink it first").WithCommand("entente record unlink; or, for a second ticket about one bug, entente record link --follow")
 	}
-	return RefusalError(r, "entente record trace "+c.record.Record.String())
+	if r.Temporary {
+		return RefusalError(r, "")
+	}
+	return RefusalError(r, "look at the record's history").WithCommand("entente record trace %s", c.record.Record)
 }
 
 func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkChange) (*adminv1.ChangeLinkResponse, error) {
@@ -118,18 +122,15 @@ func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkC
 			return nil, err
 		}
 		old, _ := s.Keyring().Open(&replaced.Op) // null if the field has no value yet
+		if old.Equal(v) || !s.reachesOthers(c.system, c.system.Pact.FieldOf(op.Key)) {
+			continue
+		}
 		resp.Changes = append(resp.Changes, &adminv1.LinkFieldChange{
 			Field: string(op.Key.Field), Value: fieldValue(c.system.Pact, op.Key.Field, v), Old: fieldValue(c.system.Pact, op.Key.Field, old),
 		})
 	}
 	for _, w := range dryRun.Writes {
-		for _, name := range lists.SortedKeys(w.Fields) {
-			change := &adminv1.LinkFieldChange{System: c.system.Name, Field: name, Value: Value(w.Fields[name])}
-			if c.local != nil {
-				change.Old = Value(c.local.Fields[name])
-			}
-			resp.Changes = append(resp.Changes, change)
-		}
+		resp.Changes = append(resp.Changes, describeWrite(c.system, c.local, w.Fields)...)
 	}
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%d %q %q %q %q\n", action, resp.Pact, resp.Record, resp.System, resp.Other)
@@ -155,13 +156,13 @@ func (s *RecordService) resolveChange(ctx context.Context, req *adminv1.ChangeLi
 	}
 	systems := slices.DeleteFunc(s.SystemsFor(record), func(system *System) bool { return req.System != "" && req.System != system.Name })
 	if len(systems) == 0 {
-		return nil, adminrpc.Invalidf("sync %s has no system %q for records of type %s here", record.Pact, req.System, record.Type)
+		return nil, adminrpc.Invalidf("sync %s has no system %q for records of type %s here", phrase.Sync(record.Pact), req.System, record.Type)
 	}
 	if len(systems) > 1 {
 		systems = lists.Filter(systems, func(system *System) bool { return s.isMeant(req, record, system) })
 	}
 	if len(systems) != 1 {
-		return nil, adminrpc.Invalidf("sync %s has several systems here", record.Pact).WithHint("add --system")
+		return nil, adminrpc.Invalidf("sync %s has several systems here", phrase.Sync(record.Pact)).WithHint("name one of them").WithCommand("add --system")
 	}
 	c := &linkChange{record: record, system: systems[0]}
 	switch req.Action {
@@ -290,7 +291,7 @@ func (s *RecordService) readLocal(ctx context.Context, system *System, name stri
 	rec, err := LookUpRecord(ctx, system.Source, name, known, sel)
 	switch {
 	case errors.Is(err, ErrNoMatch), errors.Is(err, ErrTooManyMatches):
-		return nil, adminrpc.NotFoundf(notFoundCode, "%q in system %s: %v", name, system.Name, err).
+		return nil, adminrpc.NotFoundf(notFoundCode, "%q in system %s: %v", name, phrase.System(system.Name), err).
 			WithHint("check the number and the synced project, queue or table, or use the record's key")
 	case err != nil:
 		return nil, readError(system.Name, err)
@@ -299,6 +300,6 @@ func (s *RecordService) readLocal(ctx context.Context, system *System, name stri
 }
 
 func readError(system string, err error) error {
-	return adminrpc.Unavailablef("connection.failed", "cannot read from system %s: %s", system, model.FaultOf(err).Message).
+	return adminrpc.Unavailablef("connection.failed", "cannot read from system %s: %s", phrase.System(system), model.FaultOf(err).Message).
 		WithHint("check the system, then try again")
 }

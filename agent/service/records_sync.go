@@ -33,6 +33,16 @@ func (s *RecordService) CheckRecord(ctx context.Context, req *adminv1.CheckRecor
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 	system, rec, err := s.readToSync(ctx, &adminv1.SyncRecordRequest{System: req.System, Record: req.Record})
+	if adminrpc.CodeOf(err) == CodeUnknownRecord {
+		switch found, searchErr := s.searchUnshared(ctx, system, req.Record); {
+		case searchErr != nil:
+			return nil, searchErr
+		case len(found) > 1:
+			return &adminv1.CheckRecordResponse{Matches: describeMatches(system, found)}, nil
+		case len(found) == 1:
+			rec, err = &found[0], nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -43,6 +53,9 @@ func (s *RecordService) CheckRecord(ctx context.Context, req *adminv1.CheckRecor
 	resp := &adminv1.CheckRecordResponse{Result: result, Url: wording.NewTicket(wording.Side{}, numberOf(rec), rec.URL).URL}
 	if sh != nil {
 		resp.LinkedTo = sh.Shared().String()
+	}
+	if resp.Effect = s.effectOfSharing(system); !rec.Restricted && !adminrpc.CallerFrom(ctx).ReadOnly {
+		describeUnshared(system, rec, resp)
 	}
 	return resp, s.Store.View(func(tx store.Tx) error {
 		former, unlinked, err := shadow.UnlinkedFrom(tx, system.Name, rec.Key)

@@ -51,7 +51,7 @@ func CheckLimits(req proto.Message) (err error) {
 
 // UnknownName returns the error for an unknown name. kind is "system" or "pact".
 func UnknownName(kind, name string) error {
-	return adminrpc.NotFoundf(CodeUnknownName, "there is no %s %q", kind, name).WithHint("use a name from: entente status --details")
+	return adminrpc.NotFoundf(CodeUnknownName, "there is no %s %q", kind, name).WithHint("check the name").WithCommand("entente status --details")
 }
 
 // selectPacts returns the named pact, or all pacts if name is empty.

@@ -49,6 +49,11 @@ func (s *UndoService) describeRevert(tx store.Tx, sel *selection, r *revert) (*a
 	if f.LocalRecords, err = s.LocalRecords(tx, crdt.Key{Pact: p.Name, Record: record}); err != nil {
 		return nil, err
 	}
+	if r.op.Author.Site == s.Site && !sel.req.Complete { // a complete list is a download, which has only the site
+		if f.Current.System, err = editedIn(tx, key, r.op); err != nil {
+			return nil, err
+		}
+	}
 	if r.successor != nil {
 		return f, s.describeKeyChange(tx, p, r, f)
 	}
@@ -79,6 +84,17 @@ func (s *UndoService) describeRevert(tx store.Tx, sel *selection, r *revert) (*a
 	}
 	times.Apply(f.Current)
 	return f, s.NameRefs(tx, p.ViewFor(key.Type), string(key.Field), f.Current.Value, f.Previous)
+}
+
+// editedIn returns the system in which an op of this site was made, or "" if the journal does not have it.
+func editedIn(tx store.Tx, key crdt.Key, op crdt.OpID) (system string, err error) {
+	err = journal.Scan(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
+		if l.Kind == journal.Edited && l.Op == op {
+			system = l.System
+		}
+		return nil
+	})
+	return system, err
 }
 
 // describeKeyChange completes f for the revert r of a changed primary key.

@@ -52,11 +52,11 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 		return nil, adminrpc.Invalidf("an op cannot be combined with an undo, site, user, binding or period")
 	case req.Undo != 0 && hasFilter:
 		return nil, adminrpc.Invalidf("the ID of an undo cannot be combined with a site, user, binding or period").
-			WithHint("use --record or --field to revert a part of the undo")
+			WithHint("revert a part of the undo").WithCommand("use --record or --field")
 	case req.Undo != 0:
 		u, err := Read(s.Env, func(tx store.Tx) (journal.Undo, error) { return journal.GetUndo(tx, uint64(req.Undo)) })
 		if errors.Is(err, journal.ErrUnknownUndo) {
-			return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no undo with ID %d", req.Undo).WithHint("entente record undo list")
+			return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no undo with ID %d", req.Undo).WithHint("look at the latest undos").WithCommand("entente record undo list")
 		}
 		if err != nil {
 			return nil, err
@@ -72,13 +72,13 @@ func (s *UndoService) parseSelection(req *adminv1.UndoEditsRequest) (*selection,
 		}
 		sel.op = op
 	case req.Since == nil:
-		return nil, adminrpc.Invalidf("an undo needs a start time").WithHint("add --since")
+		return nil, adminrpc.Invalidf("an undo needs a start time").WithCommand("add --since")
 	}
 	if pactName == "" && len(s.Pacts) == 1 {
 		pactName = s.Pacts[0].Name
 	}
 	if sel.pact = s.Pact(pactName); sel.pact == nil {
-		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status --details")
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the agent has no pact %q", pactName).WithHint("choose a sync").WithCommand("add --pact with a name from entente status --details")
 	}
 	if err := CheckFieldFilter(req.Field, sel.pact); err != nil {
 		return nil, err

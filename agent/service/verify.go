@@ -3,13 +3,11 @@ package service
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
@@ -17,7 +15,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
@@ -183,21 +180,6 @@ func (e *Env) describeVerification(tx store.Tx, system *System, from scan.Scan, 
 	expected := uint32(linked - inactive)
 	v.Total = max(v.Done, min(expected, cmp.Or(v.Sample, expected)))
 	return err
-}
-
-var singularNoun = regexp.MustCompile(`^[a-z]*[a-rt-z]$`)
-
-// NounOf returns what users call a record of p's type. It is the name of the type if that reads like a noun in the singular.
-func NounOf(p *pact.Pact) string {
-	switch {
-	case tables.IsCopy(p.ViewFor(p.Record)):
-		return "row"
-	case p.Record == "stock":
-		return "stock level"
-	case singularNoun.MatchString(string(p.Record)):
-		return string(p.Record)
-	}
-	return "record"
 }
 
 // ListDifferingRecords returns a page of the findings of a finished verification.

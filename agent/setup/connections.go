@@ -132,8 +132,10 @@ type connectionChange struct {
 	// isUnused means that no sync has started with the connection, so that it may change its tenant.
 	isUnused bool
 	// tenant is the value of tenant.StateKey after the change; see trialState.
-	tenant   []byte
-	problems problems
+	tenant []byte
+	// lacksDatabase means that the address names a database file that does not exist, and could be created.
+	lacksDatabase bool
+	problems      problems
 }
 
 func (c *connectionChange) set(key string, value any) {
@@ -192,6 +194,13 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 	if text, ok := given["url"]; ok && text != old.Settings["url"] {
 		given["url"] = s.completeAddress(c.spec, text)
 		c.page = text
+		if path := s.missingDatabase(c.spec, given["url"]); path != "" && !req.CreateDatabase {
+			c.lacksDatabase = true
+		} else if path != "" {
+			if err := createDatabase(path); err != nil {
+				return nil, writeError(err)
+			}
+		}
 	}
 	for key, value := range impliedSettings(c.spec, cmp.Or(c.page, old.Settings[keyURL]), connectors.AuthMethod(method.Method), given[keyUsername]) {
 		// A connection that works without the setting keeps working.
@@ -314,7 +323,7 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 		}
 	}
 	if len(c.problems) > 0 {
-		return &adminv1.SaveConnectionResponse{Problems: c.problems}, nil
+		return &adminv1.SaveConnectionResponse{Problems: c.problems, LacksDatabase: c.lacksDatabase}, nil
 	}
 	defer removeSecretsOf(s, files, c.name)
 	addressFile, err := moveSecretAddress(s, files, c)

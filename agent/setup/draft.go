@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -86,23 +87,34 @@ type DraftOptions struct {
 	System, Record, Match, File string
 }
 
-// commandAdvice begins the end of a message that only "entente config init" shows.
-const commandAdvice = "; on the command line, "
-
-// setupAdvice begins the advice for missing tables. It does not apply to an invitation, which prepares no database.
-const setupAdvice = "; run the statements of the setup, or choose other tables"
-
 // OptionError is a mistake in the [DraftOptions].
 type OptionError struct {
 	// Option is "from" for Options.Part, "record", "match", "template", "public", or "" if the message names it.
 	Option  string
 	Message string
+	// Advice says what to do, and Command how to do it on the command line. Either may be empty.
+	Advice, Command string
+	// LacksTables means that the database lacks tables of the pact.
+	LacksTables bool
 }
 
-func (e *OptionError) Error() string { return e.Message }
+func (e *OptionError) Error() string {
+	if e.Command == "" {
+		return e.withAdvice()
+	}
+	return e.withAdvice() + "; on the command line, " + e.Command
+}
+
+// withAdvice returns the error without its command.
+func (e *OptionError) withAdvice() string {
+	if e.Advice == "" {
+		return e.Message
+	}
+	return e.Message + "; " + e.Advice
+}
 
 func optionErrorf(option, format string, args ...any) error {
-	return &OptionError{option, fmt.Sprintf(format, args...)}
+	return &OptionError{Option: option, Message: fmt.Sprintf(format, args...)}
 }
 
 // SystemError is a failed call to the system.
@@ -243,6 +255,8 @@ type Draft struct {
 	// Duplicate is the file of a binding next to which the agent would refuse this one, or "". See config.FindDuplicate.
 	Duplicate string `json:"-"`
 
+	// chains has the phrases of the warnings about other pacts.
+	chains []*adminv1.Phrase
 	// rules has the bindings of Text as trees, with any later changes. printed has the same elements in the order of Text.
 	rules, printed ruletree.File
 
@@ -263,9 +277,10 @@ func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.
 		return Draft{}, err
 	}
 	neighbors, withinCompany := n.Bindings, n.Owners.WithinCompany(n.Bindings, n.Pacts)
-	d.neighbors, withinCompany[p.Name] = neighbors, d.opts.WithinCompany
+	// A sync that has ended leaves its label to the next, in which the same records then link again.
+	running := lists.Without(neighbors, func(h *binding.Header) bool { return slices.Contains(n.Ended, h.Pact()) })
+	d.neighbors, withinCompany[p.Name] = running, d.opts.WithinCompany
 	out, err := d.generate(ctx, &subject, p)
-	var chains []string
 	for _, document := range yamlfile.Split(out.Text) {
 		h, findings := binding.LoadHeader(out.File, document, binding.Sources{})
 		if h == nil {
@@ -273,7 +288,7 @@ func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.
 			continue
 		}
 		out.headers = append(out.headers, h)
-		chains = append(chains, config.ChainWarnings(d.Spec, h, neighbors, withinCompany)...)
+		out.chains = append(out.chains, config.ChainWarnings(d.Spec, h, running, withinCompany)...)
 		if same := config.FindDuplicate(d.Spec, h, neighbors, p); same != nil && same.System() != h.System() {
 			out.Duplicate = same.File()
 		}
@@ -281,7 +296,7 @@ func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.
 			return out, optionErrorf("from", "%s", binding.DescribeUnseparable(other))
 		}
 	}
-	out.Warnings = append(out.Warnings, lists.SortedSet(chains)...)
+	out.Warnings = append(out.Warnings, lists.SortedSet(lists.Map(out.chains, phrase.Text))...)
 	return out, err
 }
 

@@ -283,8 +283,12 @@ func (d *Source) newTablesPact(name crdt.Pact, partner crdt.Site, opts scaffold.
 		db.notes.Add(scaffold.UnsureMarker+": no foreign key, so copied as numbers that mean nothing at the other side; remove them from the sync, or add the constraints: "+
 			strings.Join(unsure, ", "), "")
 	default:
-		return nil, optionErrorf("renumber", "%s: these columns look like ids of renumbered tables, but have no foreign key, so as numbers they would name "+
-			"the wrong rows; add the foreign keys, or keep the ids"+commandAdvice+"add --reference %s, and leave out the name after = for a column that is no such id", scaffold.UnsureMarker, strings.Join(unsure, " --reference "))
+		return nil, &OptionError{
+			Option:  "renumber",
+			Message: scaffold.UnsureMarker + ": these columns look like ids of renumbered tables, but have no foreign key, so as numbers they would name the wrong rows",
+			Advice:  "add the foreign keys, or keep the ids",
+			Command: "add --reference " + strings.Join(unsure, " --reference ") + ", and leave out the name after = for a column that is no such id",
+		}
 	}
 	return scaffold.NewTablesPact(name, db.schema, db.tables, d.Site, partner, opts, &db.notes), nil
 }
@@ -520,9 +524,16 @@ func (d *Source) checkExist(places []*tables.Place, p *pact.Pact) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	return optionErrorf("from", "%s", strings.TrimSuffix(fmt.Sprintf("the database lacks the tables %s"+setupAdvice+
-		commandAdvice+"create them with entente config prepare --from %s --pact %s, "+
-		"list the tables to bind as %[2]s:TYPE=TABLE,..., or generate a pact for your own tables with entente config init --from %[2]s --new-pact FILE; %[4]s", strings.Join(missing, ", "), d.Name, p.Name, d.database.schema.Hidden), "; "))
+	e := &OptionError{
+		Option: "from", LacksTables: true, Message: "the database lacks the tables " + strings.Join(missing, ", "),
+		Advice: "run the statements of the setup, or choose other tables",
+		Command: fmt.Sprintf("create them with entente config prepare --from %s --pact %s, list the tables to bind as %[1]s:TYPE=TABLE,..., "+
+			"or generate a pact for your own tables with entente config init --from %[1]s --new-pact FILE", d.Name, p.Name),
+	}
+	if hidden := d.database.schema.Hidden; hidden != "" {
+		e.Command += "; " + hidden
+	}
+	return e
 }
 
 // knownColumns returns the scaffold.System.Known of a place. A column that this database computes too is left out.

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -265,7 +266,7 @@ func (c *proposal) checkDrafts(context.Context) error {
 			continue
 		}
 		if d.FileDiffers && !d.isFileKnown {
-			return adminrpc.Refusedf(adminrpc.CodeStale, "the file of %s has changes that Entente has not loaded, so nothing was saved", system).
+			return adminrpc.Refusedf(adminrpc.CodeStale, "the file of %s has changes that Entente has not loaded, so nothing was saved", phrase.System(system)).
 				WithHint("review them in the system's rules, or undo them")
 		}
 		c.rejectIn(system, lists.Without(d.Errors, func(p *adminv1.Problem) bool {
@@ -313,6 +314,6 @@ func (d *draft) checkFields() error {
 	if len(d.LocalFields) > 0 || d.SchemaError == "" {
 		return nil
 	}
-	return adminrpc.Refusedf(codeSystem, "cannot read the fields of %s, so nothing was saved: %s", d.header.System(), d.SchemaError).
+	return adminrpc.Refusedf(codeSystem, "cannot read the fields of %s, so nothing was saved: %s", phrase.System(d.header.System()), d.SchemaError).
 		WithHint("try again when the system is reachable")
 }

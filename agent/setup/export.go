@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 )
 
 // ExportSync implements SetupService.
@@ -65,7 +66,7 @@ func (c *proposal) exportBinding(ctx context.Context, side *adminv1.SyncExport_S
 		return err
 	}
 	if d.SchemaError != "" && len(d.LocalFields) == 0 { // the last known labels will do
-		return adminrpc.Unavailablef(codeSystem, "cannot read the fields of %s: %s", h.System(), d.SchemaError).WithHint("try again when the system is reachable")
+		return adminrpc.Unavailablef(codeSystem, "cannot read the fields of %s: %s", phrase.System(h.System()), d.SchemaError).WithHint("try again when the system is reachable")
 	}
 	for _, f := range d.LocalFields {
 		if f.Label != f.Name && slices.Contains(numberedName.FindAllString(d.Source, -1), f.Name) {

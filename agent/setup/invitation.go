@@ -2,6 +2,7 @@ package setup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -28,9 +29,9 @@ func (c *proposal) bindInvitation(ctx context.Context) error {
 	case len(c.resp.Problems) > 0:
 		return nil
 	case err != nil:
-		if missing, _, ok := strings.Cut(err.Error(), setupAdvice); ok {
+		if e, ok := errors.AsType[*OptionError](err); ok && e.LacksTables { // an invitation prepares no database
 			return adminrpc.Invalidf("%s, and --from creates none; leave it out, and afterward run entente config prepare and entente config init. "+
-				"To offer your own tables instead, run entente config init --new-pact FILE, and invite with --pact FILE and without --from", missing)
+				"To offer your own tables instead, run entente config init --new-pact FILE, and invite with --pact FILE and without --from", e.Message)
 		}
 		c.rejectDraft(ctx, 0, err)
 		return nil

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/config"
@@ -16,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -62,15 +65,16 @@ func (c *proposal) addSamples(ctx context.Context) error {
 	})
 	results := compile(files, p)
 	timeouts := map[string]error{} // by connection, so that a system that hangs is awaited only once
-	s, pairs := newSampler(c), formerPairs{}
+	s, pairs := newSampler(c), formerPairs{systems: map[crdt.RecordID]int{}, numbers: map[crdt.RecordID]string{}}
 	withinCompany := files.Owners.WithinCompany(files.Bindings, knownPacts(c))
+	running := lists.Without(files.Bindings, func(h *binding.Header) bool { return c.config.Pacts.IsOver(h.Pact()) })
 	ctx = sqlkit.WithMemo(ctx)
 	defer s.close()
 	var starting []*binding.Binding
 	for i, h := range headers {
 		reportStep(ctx, "reading sample %d of %d", i+1, len(headers))
 		spec := s.specs[h.Connector()]
-		resp.Warnings = append(resp.Warnings, config.ChainWarnings(spec, h, files.Bindings, withinCompany)...)
+		warn(resp, config.ChainWarnings(spec, h, running, withinCompany)...)
 		out := &adminv1.SetupPreview{System: h.System(), RecordType: string(h.RecordIn(p)), Table: isDatabase(spec)}
 		resp.Previews = append(resp.Previews, out)
 		b, findings := results[h].binding, results[h].findings
@@ -111,7 +115,7 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		}
 	}
 	s.noteCalls(ctx, starting)
-	resp.Warnings, resp.Notes = lists.SortedSet(resp.Warnings), append(resp.Notes, pairs.notes(len(p.Members) > 1)...)
+	resp.Warnings, resp.Notes = lists.SortedSet(resp.Warnings), append(resp.Notes, pairs.describe(c)...)
 	if p.Table != nil && slices.ContainsFunc(headers, func(h *binding.Header) bool { return files.AwaitStart[h.System()] }) {
 		resp.Notes = append(resp.Notes, "Rows sync one by one, so a reader of the other database can briefly see part of a transaction.")
 	}
@@ -119,6 +123,12 @@ func (c *proposal) addSamples(ctx context.Context) error {
 		resp.Notes = append(resp.Notes, describeDeletes(c, !binding.RestoresDeletes(table))...)
 	}
 	return nil
+}
+
+func warn(resp *adminv1.Proposal, warnings ...*adminv1.Phrase) {
+	for _, warning := range warnings {
+		resp.Warnings = append(resp.Warnings, addPhrase(resp, warning))
+	}
 }
 
 func describeDirections(out *adminv1.SetupPreview, b *binding.Binding, p *pact.Pact, site crdt.Site) {
@@ -145,15 +155,15 @@ func (s sampler) sample(ctx context.Context, pairs formerPairs, out *adminv1.Set
 	leavesCompany := len(s.bindingsOfPact()) == 1 || len(s.files.Owners.OthersIn(s.files.Bindings, b.Pact())) > 0
 	for _, rule := range b.CollectionRules() {
 		if notice := rule.UnstoredNotice(object.Capabilities()); notice != "" {
-			resp.Warnings = append(resp.Warnings, "In "+out.System+", "+notice+".")
+			warn(resp, phrase.Format("In %s, %s.", phrase.System(out.System), notice))
 		}
 		// Within one company, everybody who gets a comment is a colleague.
 		if notice := rule.InternalNotice(object.Capabilities()); notice != "" && leavesCompany && slices.Contains(out.Sends, string(rule.Name)) {
-			resp.Warnings = append(resp.Warnings, "Before you share the "+string(rule.Name)+" of "+out.System+": "+notice+".")
+			warn(resp, phrase.Format("Before you share the %s of %s: %s.", rule.Name, phrase.System(out.System), notice))
 		}
 	}
 	if notice := b.Checks().HiddenFilesNotice(object.Capabilities()); notice != "" {
-		resp.Warnings = append(resp.Warnings, "In "+out.System+", "+notice+".")
+		warn(resp, phrase.Format("In %s, %s.", phrase.System(out.System), notice))
 	}
 	b, findings := fit(b, object, system.schema)
 	out.Warnings = lists.Map(yamlfile.Errors(findings), describeFinding)
@@ -170,34 +180,54 @@ func (s sampler) sample(ctx context.Context, pairs formerPairs, out *adminv1.Set
 			continue
 		}
 		out.Read++
-		if mapped := b.Checks().PreviewRecord(&records[i], nil); mapped.Restricted || !mapped.Matches && !f.Exempt && f.Follows == "" {
+		if mapped := b.Checks().PreviewRecord(&records[i], nil); mapped.Restricted || !mapped.Matches && !f.Exempt && !f.Copy && f.Follows == "" {
 			delete(ids, f.Record)
+		} else if pairs.numbers[f.Record] == "" {
+			pairs.numbers[f.Record] = cmp.Or(records[i].Number, string(records[i].Key))
 		}
 	}
 	for id := range ids {
-		pairs[id]++
+		pairs.systems[id]++
 	}
 	return cmp.Or(err, pairsErr)
 }
 
-// formerPairs has, for each shared record of an earlier sync, the number of systems that continue with it.
-type formerPairs map[crdt.RecordID]int
+// formerPairs has the shared records of an earlier sync.
+type formerPairs struct {
+	systems map[crdt.RecordID]int    // how many continue with each
+	numbers map[crdt.RecordID]string // of those in a sample
+}
 
-// notes returns a sentence with the number of pairs, unless that is 0. Without a partner, a pair needs two systems of this agent.
-func (pairs formerPairs) notes(hasPartner bool) []string {
-	n := 0
-	for _, systems := range pairs {
-		if hasPartner || systems > 1 {
-			n++
+// describe sets c.resp.ContinuingPairs, and returns a sentence that names the first pairs, unless there are none. Without a
+// partner, a pair needs two systems of this agent.
+func (pairs formerPairs) describe(c *proposal) []string {
+	partner := c.resp.GetChoices().GetPartner()
+	var numbers []string
+	for id, systems := range pairs.systems {
+		if len(c.terms.Members) == 1 && partner == "" && systems == 1 {
+			continue
+		}
+		if c.resp.ContinuingPairs++; pairs.numbers[id] != "" {
+			numbers = append(numbers, pairs.numbers[id])
 		}
 	}
-	switch n {
-	case 0:
+	n := int(c.resp.ContinuingPairs)
+	if n == 0 {
 		return nil
-	case 1:
-		return []string{"1 pair continues from an earlier sync."}
 	}
-	return []string{fmt.Sprintf("%d pairs continue from an earlier sync.", n)}
+	text := english.Plural(n, "pair continues", "pairs continue") + " from an earlier sync"
+	if len(c.terms.Members) == 1 && partner != "" { // only its keys will show who joins
+		text += ", if that was with " + partner + " too"
+	}
+	slices.Sort(numbers)
+	switch shown := strings.Join(numbers[:min(len(numbers), maxSamples)], ", "); {
+	case len(numbers) == 0:
+	case len(numbers) == n && n <= maxSamples:
+		text += ": " + shown
+	default:
+		text += ", such as " + shown
+	}
+	return []string{text + "."}
 }
 
 func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors.Record) {

@@ -25,6 +25,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -211,7 +212,7 @@ func (c *proposal) open(ctx context.Context) (err error) {
 		return err
 	}
 	if c.terms, _ = c.config.Pacts.Terms(crdt.Pact(req.Pact)); c.terms == nil || string(c.terms.Name) != req.Pact {
-		return notFoundf("sync %q has ended, or its invitation has expired", req.Pact).WithHint("invite the partner again, or discard this setup")
+		return notFoundf("sync %q has ended, or its invitation has expired", phrase.Sync(req.Pact)).WithHint("invite the partner again, or discard this setup")
 	}
 	if c.agreement, err = fieldtable.NewAgreement(resp); err != nil {
 		return err

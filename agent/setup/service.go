@@ -50,6 +50,7 @@ const (
 type Pacts interface {
 	Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
 	SetDrafts([]*pact.Pact)
+	IsOver(crdt.Pact) bool
 	adminv1.PactServiceHandler
 }
 
@@ -184,10 +185,18 @@ func (s *Service) commit(ctx context.Context, c *bindingfile.Change, sign func()
 	c.By = service.Operator(ctx)
 	err := s.config.Commit(context.WithoutCancel(ctx), c, sign)
 	if err != nil && adminrpc.CodeOf(err) == "" {
-		return invalidFiles(err)
+		return rejectionError{invalidFiles(err), err}
 	}
 	return err
 }
+
+// rejectionError is an error for the client that keeps its cause for the service's own callers.
+type rejectionError struct {
+	error
+	cause error
+}
+
+func (r rejectionError) Unwrap() []error { return []error{r.error, r.cause} }
 
 func writeError(err error) error {
 	code := codeReadOnly

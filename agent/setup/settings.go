@@ -1,6 +1,8 @@
 package setup
 
 import (
+	"errors"
+	"io/fs"
 	"net/url"
 	"os"
 	"path"
@@ -150,6 +152,36 @@ func checkFileKind(s *Service, spec connectors.Spec, address string) string {
 		return "this is a directory; add the name of the database's file"
 	}
 	return ""
+}
+
+// missingDatabase returns the path of the database file that an address names, if that is directly in filesDir and does
+// not exist. Otherwise it returns "".
+func (s *Service) missingDatabase(spec connectors.Spec, address string) string {
+	u, err := url.Parse(address)
+	if err != nil || spec.Setup.Address != connectors.AddressDatabaseFile || u.Scheme != "file" || u.Host != "" {
+		return ""
+	}
+	dir, name := path.Split(u.Path)
+	if dir != s.filesURLPath()+"/" || !filepath.IsLocal(name) || filepath.Base(name) != name {
+		return ""
+	}
+	file := filepath.Join(s.path(filesDir), name)
+	if _, err := os.Lstat(file); !errors.Is(err, fs.ErrNotExist) {
+		return ""
+	}
+	return file
+}
+
+// createDatabase creates a database without tables, which is an empty file.
+func createDatabase(file string) error {
+	if err := atomicfile.MakeDirs(filepath.Dir(file)); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	return f.Close()
 }
 
 // requiredMessage is the problem of a required setting that is empty.

@@ -98,6 +98,8 @@ func (idleAgent) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest)
 	return &adminv1.GetAgentStatusResponse{Status: &adminv1.AgentStatus{Site: "acme"}}, nil
 }
 
+func (f *fixture) IsOver(name crdt.Pact) bool { return slices.Contains(f.left, string(name)) }
+
 func (f *fixture) Terms(name crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) {
 	_, p, err := builtin.Pact(string(name), name, "acme", "globex")
 	if err != nil {

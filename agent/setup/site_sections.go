@@ -3,8 +3,10 @@ package setup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -12,14 +14,19 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/health/notify"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/netguard"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/configfile"
+	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 	"github.com/entente-sync/entente/proto/problem"
 )
 
 // typeSecret is the type of a setting whose value is stored in a file of its own. The key has that file's name.
 const typeSecret = "secret"
+
+// sectionBackups is the name of the section with the schedule of backups.
+const sectionBackups = "backups"
 
 // section is a group of settings of one file. Keys are paths without the leading slash.
 type section struct {
@@ -31,6 +38,8 @@ type section struct {
 	receivers []string
 	// user, if set, is the key with which the secret is required, and without which there is none.
 	user string
+	// listener, if set, is the key with an address on which the agent listens.
+	listener string
 	// generates means that a missing secret is made up.
 	generates bool
 	// test may be nil.
@@ -103,7 +112,7 @@ func (s *Settings) webhookSections(file *settingsFile) []*section {
 			{Key: "webhooks/public_url", Label: "Address for your systems", Help: "that of your reverse proxy, such as https://hooks.example.com", Required: true},
 			{Key: "webhooks/listen", Label: "Address on this machine", Help: "where the proxy forwards to, such as 127.0.0.1:8443", Required: true},
 		},
-		roots: []string{"webhooks"},
+		roots: []string{"webhooks"}, listener: "webhooks/listen",
 	}
 	all := []*section{listener}
 	for _, entry := range file.doc.Node("/connections").Entries() {
@@ -152,7 +161,7 @@ func (s *Settings) hubSections(file *settingsFile) []*section {
 	}}
 	if file.get("backup/to") != "" {
 		all = append(all, &section{
-			name: "backups", title: "Backups", help: "They are encrypted. Have your backup software copy them off this machine.",
+			name: sectionBackups, title: "Backups", help: "They are encrypted. Have your backup software copy them off this machine.",
 			settings: []*adminv1.ConnectorSetting{
 				{Key: "backup/every", Label: "Time between backups", Help: "such as 15m, 1h or 24h", Type: "duration", Required: true},
 				{Key: "backup/keep/count", Label: "Backups to keep", Type: "integer", Required: true},
@@ -169,6 +178,19 @@ func (s *Settings) hubSections(file *settingsFile) []*section {
 	}))
 }
 
+// backupDestination returns the full path of the directory of backups, the address of their bucket, or "".
+func backupDestination(sections []*section) string {
+	sec := lists.Find(sections, func(sec *section) bool { return sec.name == sectionBackups })
+	if sec == nil {
+		return ""
+	}
+	to := sec.file.effective("backup/to")
+	if strings.Contains(to, "://") || filepath.IsAbs(to) {
+		return to
+	}
+	return filepath.Join(filepath.Dir(sec.file.path), to)
+}
+
 func (s *Settings) notificationTest(destination string) func(context.Context) *adminv1.Problem {
 	return func(ctx context.Context) *adminv1.Problem {
 		loaded, err := config.LoadNotifications(s.agent.config.File)
@@ -179,8 +201,8 @@ func (s *Settings) notificationTest(destination string) func(context.Context) *a
 			return &adminv1.Problem{Severity: problem.Passed, Message: "a test message was sent"}
 		}
 		cause := err.Error()
-		if strings.Contains(cause, keyAllowPrivate) { // as netguard.ErrBlocked advises
-			cause = "the address is in your own network; allow that below"
+		if errors.Is(err, netguard.ErrBlocked) {
+			cause = "the address is not a public one; if it is in your own network, allow that below"
 		}
 		return &adminv1.Problem{Severity: problem.Warning, Message: "the test message was not delivered: " + cause}
 	}

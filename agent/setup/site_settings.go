@@ -3,10 +3,13 @@ package setup
 import (
 	"context"
 	"crypto/rand"
+	"errors"
+	"net"
 	"net/url"
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
@@ -88,6 +91,7 @@ func (s *Settings) GetSettings(ctx context.Context, _ *adminv1.GetSettingsReques
 	resp.Sections = lists.Map(sections, (*section).describe)
 	if s.hub != nil {
 		resp.Hub = s.hub.Describe()
+		resp.Hub.BackupDestination = backupDestination(sections)
 	}
 	return resp, nil
 }
@@ -199,6 +203,9 @@ func (c *sectionChange) plan(given map[string]string, hub OwnHub) {
 			c.planAddress(hub, text)
 		default:
 			value, problem := parseSetting(setting, text)
+			if d, err := time.ParseDuration(text); err == nil && d <= 0 && setting.Type == "duration" && setting.Required {
+				problem = "enter a duration that is longer than zero"
+			}
 			if problem != "" {
 				c.problems.add(setting.Key, "%s", problem)
 			}
@@ -267,7 +274,7 @@ func (c *sectionChange) save(ctx context.Context, writer *Service) error {
 		return invalidFiles(err)
 	}
 	if err = c.file.check(next); err == nil {
-		return c.file.replace(ctx, writer, next)
+		return c.markListener(c.file.replace(ctx, writer, next))
 	}
 	for _, f := range run.FindingsOf(err) {
 		c.addFinding(f)
@@ -278,18 +285,30 @@ func (c *sectionChange) save(ctx context.Context, writer *Service) error {
 	return nil
 }
 
-// addFinding adds a finding about one of the section's keys to its problems.
+// markListener turns the error of a commit that could not open the section's listener into a problem of that setting.
+// It returns any other error.
+func (c *sectionChange) markListener(err error) error {
+	e, ok := errors.AsType[*net.OpError](err)
+	if !ok || e.Op != "listen" || c.listener == "" {
+		return err
+	}
+	c.problems.add(c.listener, "Entente cannot listen there (%v); choose an address of this machine, and a port that is free", e.Err)
+	return nil
+}
+
+// addFinding adds a finding to the problems if it is about one of the section's keys, or about a key that contains them.
 func (c *sectionChange) addFinding(f yamlfile.Finding) {
-	message, _, _ := strings.Cut(describeFinding(f), "; create one with") // the form can make a secret without a command
+	message := describeFinding(f)
 	if strings.HasPrefix(message, "is ") {
 		message = "this " + message
 	}
-	for _, setting := range c.settings {
-		if strings.HasPrefix(f.Path+"/", "/"+setting.Key+"/") {
-			c.problems.add(setting.Key, "%s", message)
-		}
-	}
-	if slices.Contains(c.roots, strings.TrimPrefix(f.Path, "/")) {
+	isWithin := func(path, parent string) bool { return strings.HasPrefix(path+"/", parent+"/") }
+	switch setting := lists.Find(c.settings, func(s *adminv1.ConnectorSetting) bool { return isWithin(f.Path, "/"+s.Key) }); {
+	case setting.GetType() == typeSecret && c.generates: // the finding would advise a command that makes one
+		c.problems.add(setting.Key, "this cannot be used as the secret; enter another, or leave the field empty")
+	case setting != nil:
+		c.problems.add(setting.Key, "%s", message)
+	case f.Path != "" && slices.ContainsFunc(c.settings, func(s *adminv1.ConnectorSetting) bool { return isWithin("/"+s.Key, f.Path) }):
 		c.problems.add("", "%s", message)
 	}
 }

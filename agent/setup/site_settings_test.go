@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -140,5 +142,38 @@ func TestRefusedSettingsChangeNothing(t *testing.T) {
 	}
 	if _, err := f.settings.GetSettings(adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: true}), nil); err == nil {
 		t.Error("a viewer gets the settings")
+	}
+}
+
+func TestPortInUseMarksItsField(t *testing.T) {
+	f := newSettingsFixture(t)
+	taken := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer taken.Close()
+	f.config.Commit = func(context.Context, *bindingfile.Change, func() error) error {
+		_, err := net.Listen("tcp", taken.Addr().String())
+		return fmt.Errorf("webhooks.listen: %w", err)
+	}
+	resp := must(f.settings.UpdateSettings(t.Context(), settingsRequest("webhooks", "webhooks/", "listen", taken.Addr().String(), "public_url", "https://hooks.example")))
+	wantProblem(t, resp.Problems, "webhooks/listen", "a port that is free")
+}
+
+// fakeHub accepts any file.
+type fakeHub struct{ OwnHub }
+
+func (fakeHub) File() string                 { return "hub/hub.yaml" }
+func (fakeHub) Check([]byte) error           { return nil }
+func (fakeHub) Reload(context.Context) error { return nil }
+func (fakeHub) Describe() *adminv1.OwnHub    { return &adminv1.OwnHub{} }
+
+func TestBackupSettings(t *testing.T) {
+	f := newSettingsFixture(t)
+	f.settings.hub = fakeHub{}
+	must(0, os.Mkdir(f.path("hub"), 0o700))
+	must(0, os.WriteFile(f.path("hub/hub.yaml"), []byte("backup: {to: ../backups, every: 1h, keep: {count: 6}}\n"), 0o600))
+	if got := f.shown().Hub.BackupDestination; got != f.path("backups") {
+		t.Errorf("the backups are in %s", got)
+	}
+	for _, interval := range []string{"0s", "-1h"} {
+		wantProblem(t, must(f.settings.UpdateSettings(t.Context(), settingsRequest("backups", "backup/", "every", interval))).Problems, "backup/every", "longer than zero")
 	}
 }

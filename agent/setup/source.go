@@ -85,6 +85,8 @@ func readHeader(ctx context.Context, spec connectors.Spec, opts DraftOptions, wi
 	missing, listed := lists.Without(key, func(name string) bool { return slices.Contains(names, name) }), names[:min(len(names), maxListed)]
 	switch {
 	case len(missing) == 0:
+	case opts.Part.Scope["key"] == "" && (opts.InForm || withTypes): // only a form asks for the types
+		rejected.add("key", "choose the column of %s that identifies a row, from %.60q", opts.Part.Name, listed)
 	case opts.Part.Scope["key"] == "":
 		rejected.add("key", "choose the column of %s that identifies a row, from %.60q (on the command line: %skey=COLUMN)", opts.Part.Name, listed, opts.scopeFlag())
 	default:
@@ -103,17 +105,12 @@ func explainDraft(ctx context.Context, spec connectors.Spec, opts DraftOptions, 
 	_, called := errors.AsType[*SystemError](err)
 	switch e, isOption := errors.AsType[*OptionError](err); {
 	case isOption:
-		message, _, _ := strings.Cut(e.Message, commandAdvice)
-		all.add(map[string]string{"from": first, "record": "record", "template": "template", "label": "label", "children": "children", "public": "public", "match": "match"}[e.Option], "%s", message)
+		all.add(map[string]string{"from": first, "record": "record", "template": "template", "label": "label", "children": "children", "public": "public", "match": "match"}[e.Option], "%s", e.withAdvice())
 	case known && cause.Message != "" && strings.HasPrefix(cause.Field, "scope."):
 		all.add(strings.TrimPrefix(cause.Field, "scope."), "%s", cause.Message)
 	case known && cause.Message != "" && cause.Class == connectors.ClassUnavailable && cause.Status == 0 && isReachable(ctx, opts):
 		// Connectors also wait for a table or file to be corrected.
-		key, message := first, strings.ReplaceAll(cause.Message, "scope.key", "the setting Key")
-		if strings.Contains(message, "the setting Key") {
-			key = "key"
-		}
-		all.add(key, "%s", message)
+		all.add(first, "%s", cause.Message)
 	case called:
 		key := ""
 		if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassInvalid {

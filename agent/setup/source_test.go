@@ -93,3 +93,20 @@ func TestPactFromTable(t *testing.T) {
 		t.Errorf("drafted %+v", terms)
 	}
 }
+
+func TestNewDatabaseIsCreatedOnRequest(t *testing.T) {
+	f := newFixture(t)
+	f.config.Runtime.Specs["sqlite"] = sqlite.Spec()
+	connect := func(path string, create bool) *adminv1.SaveConnectionResponse {
+		return must(f.save(&adminv1.SaveConnectionRequest{Name: "db", Connector: "sqlite", Settings: map[string]string{"url": path}, CreateDatabase: create}))
+	}
+	for path, create := range map[string]bool{"copy.db": false, "../copy.db": true} {
+		resp := connect(path, create)
+		if _, err := os.Stat(f.path("files/" + path)); err == nil || len(resp.Problems) == 0 || resp.LacksDatabase == create {
+			t.Errorf("%s: got %v, and the file: %v", path, resp, err)
+		}
+	}
+	if resp := connect("copy.db", true); len(resp.Problems) > 0 || len(f.list().Connections) != 1 {
+		t.Errorf("got %v", resp)
+	}
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -54,8 +55,19 @@ func (c *proposal) note(side int, notes ...string) {
 
 func (c *proposal) noteOn(connection string, notes []string) {
 	for _, note := range notes {
-		c.resp.Notes = lists.Add(c.resp.Notes, connection+": "+note)
+		text := cmp.Or(c.resp.Phrases[note], phrase.Format("%s", note))
+		c.resp.Notes = lists.Add(c.resp.Notes, addPhrase(c.resp, phrase.Format("%s: %s", phrase.Connection(connection), text)))
 	}
+}
+
+// addPhrase adds the phrase of a note or warning to a response, and returns its text.
+func addPhrase(resp *adminv1.Proposal, p *adminv1.Phrase) string {
+	if resp.Phrases == nil {
+		resp.Phrases = map[string]*adminv1.Phrase{}
+	}
+	text := phrase.Text(p)
+	resp.Phrases[text] = p
+	return text
 }
 
 func (c *proposal) readSides(ctx context.Context) error {
@@ -251,8 +263,11 @@ func (c *proposal) runStatements(ctx context.Context, side int, connection strin
 		c.hasMemo = false
 		c.config.Audit.RecordCaller(ctx, "database prepared", "", "connection", connection, "statements", len(plan.All()), "complete", err == nil)
 		if errors.Is(err, errOptional) {
-			c.rejectf(side, "prepare", "%s could not run all statements: %s, so ask the database's administrator to run them, "+
-				"or continue without them (on the command line: --skip-statements)", connection, detailOf(err))
+			advice := "ask the database's administrator to run them, or continue without them"
+			if adminrpc.CallerFrom(ctx).Via == adminrpc.ViaSocket {
+				advice += " (on the command line: --skip-statements)"
+			}
+			c.rejectf(side, "prepare", "%s could not run all statements: %s, so %s", connection, detailOf(err), advice)
 		} else if err != nil {
 			c.rejectf(side, "prepare", "%s could not run all statements: %s; ask the database's administrator to run the remaining ones", connection, detailOf(err))
 		}
@@ -271,6 +286,9 @@ func (c *proposal) generateFiles(ctx context.Context) error {
 		}
 		if one.file != nil {
 			others = append(others, one.file.headers...)
+			for _, warning := range one.file.chains {
+				addPhrase(c.resp, warning)
+			}
 			c.note(i, slices.Concat(one.file.Notes, one.file.Warnings)...)
 			checkConsent(c, i)
 		}

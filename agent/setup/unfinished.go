@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
@@ -34,6 +35,8 @@ type unfinished struct {
 	Choices []byte `json:"choices"`
 	// Notes are those of that change.
 	Notes []string `json:"notes,omitempty"`
+	// Phrases has the encoded adminv1.Phrase of each note that names a system or a sync.
+	Phrases [][]byte `json:"phrases,omitempty"`
 	// Draft is the encoded terms while no hub knows them; see SyncChange.draft.
 	Draft []byte `json:"draft,omitempty"`
 	// GeneratedTerms and GeneratedRules are what the choices have made, before any edit. The rules are by system.
@@ -69,6 +72,16 @@ func (u *unfinished) choices() *adminv1.SyncChange {
 
 func (u *unfinished) setChoices(choices *adminv1.SyncChange) {
 	u.Choices, _ = proto.MarshalOptions{Deterministic: true}.Marshal(choices) // it has arrived in this encoding
+}
+
+func (u *unfinished) setNotes(resp *adminv1.Proposal) {
+	u.Notes, u.Phrases = resp.Notes, nil
+	for _, note := range resp.Notes {
+		if p := resp.Phrases[note]; p != nil {
+			encoded, _ := proto.Marshal(p) // its texts are valid UTF-8
+			u.Phrases = append(u.Phrases, encoded)
+		}
+	}
 }
 
 // LoadDrafts tells the pact service about the drafts in a data directory. Call it at the start.
@@ -126,6 +139,11 @@ func (c setupStore) openUnfinished() (err error) {
 	}
 	if c.setup, err = c.readUnfinished(c.terms.Name); c.setup != nil {
 		c.resp.Choices, c.resp.SetupNotes = c.setup.choices(), c.setup.Notes
+		for _, encoded := range c.setup.Phrases {
+			if p := (&adminv1.Phrase{}); proto.Unmarshal(encoded, p) == nil { // otherwise the note is shown as it is
+				addPhrase(c.resp, p)
+			}
+		}
 	}
 	return err
 }
@@ -182,7 +200,7 @@ func (c setupStore) addSetupFiles() error {
 			c.setup.Draft = c.terms.Encode()
 		}
 		if len(c.sides) > 0 {
-			c.setup.Notes = c.resp.Notes
+			c.setup.setNotes(c.resp)
 		}
 		contents[c.terms.Name], _ = json.Marshal(c.setup) // it has only texts and bytes
 	}
@@ -207,7 +225,7 @@ func (c setupStore) openReplaced(ctx context.Context) (err error) {
 	}
 	resp, _ := c.config.Pacts.GetPact(ctx, &adminv1.GetPactRequest{Pact: c.req.Replaces})
 	if resp.GetPact().GetState() != adminv1.PactState_PACT_STATE_DRAFT || !c.req.Draft {
-		return adminrpc.Refusedf(adminrpc.CodeStale, "the setup of %s was started or discarded meanwhile, so nothing was changed", name).
+		return adminrpc.Refusedf(adminrpc.CodeStale, "the setup of %s was started or discarded meanwhile, so nothing was changed", phrase.Sync(name)).
 			WithHint("begin a new setup")
 	}
 	if c.replaced, err = c.readUnfinished(name); err != nil {

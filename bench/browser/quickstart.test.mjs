@@ -177,7 +177,7 @@ test('the quick start and the common questions can be followed', async (t) => {
     };
     await search('1');
     await tab.open(tab.link('Look it up in Zendesk'));
-    await tab.see('"escalate" in it.tags');
+    await tab.see('It does not have the label');
     await tab.picture('manual/not-shared', '#content');
     await search('2');
     await tab.open(tab.link(title));

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 type text = wrapperspb.StringValue
 
-var errRefused = adminrpc.Errorf(adminrpc.Refused, "node.leader", "n1 is the leader").WithHint("transfer leadership first")
+var errRefused = adminrpc.Errorf(adminrpc.Refused, "node.leader", "n1 is the leader").WithHint("transfer leadership first").WithCommand("entente hub members")
 
 // socketPath returns a path that is short enough for a socket.
 func socketPath(t *testing.T) string {

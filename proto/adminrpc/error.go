@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 )
 
 // Status is the class of an Error. The CLI derives its exit code from it.
@@ -47,14 +48,23 @@ var ErrNotRunning = errors.New("not running")
 // Error is the failure of an admin call. It is equal on the server and the client.
 type Error struct {
 	Status  Status `json:"-"`
-	Code    string `json:"code"`           // stable and dotted, such as "hold.unknown"
-	Message string `json:"message"`        // what failed
-	Hint    string `json:"hint,omitempty"` // what the caller can do next
+	Code    string `json:"code"`    // stable and dotted, such as "hold.unknown"
+	Message string `json:"message"` // what failed
+	// Phrase is Message with its subjects marked, or nil if it has none.
+	Phrase *adminv1.Phrase `json:"-"`
+	// Hint is what the caller can do next. The console shows it too, so it names no command or flag.
+	Hint string `json:"hint,omitempty"`
+	// Command is the command line, or the flags, that go with Hint. The console leaves it out.
+	Command string `json:"command,omitempty"`
 }
 
-// Errorf returns an Error with a formatted message.
+// Errorf returns an Error with a formatted message. Pass the name of a system or a sync as a type of package phrase.
 func Errorf(status Status, code, format string, args ...any) *Error {
-	return &Error{Status: status, Code: code, Message: fmt.Sprintf(format, args...)}
+	e := &Error{Status: status, Code: code, Message: fmt.Sprintf(format, args...)}
+	if phrase.HasSubject(args...) {
+		e.Phrase = phrase.Format(format, args...)
+	}
+	return e
 }
 
 // Invalidf returns the Error for a malformed request.
@@ -84,11 +94,26 @@ func (e *Error) WithHint(format string, args ...any) *Error {
 	return &c
 }
 
+// WithCommand returns a copy of e with a formatted command.
+func (e *Error) WithCommand(format string, args ...any) *Error {
+	c := *e
+	c.Command = fmt.Sprintf(format, args...)
+	return &c
+}
+
+// Next returns the hint and the command, for the user of a terminal. It may be empty.
+func (e *Error) Next() string {
+	if e.Hint == "" || e.Command == "" {
+		return e.Hint + e.Command
+	}
+	return e.Hint + ": " + e.Command
+}
+
 func (e *Error) Error() string {
-	if e.Hint == "" {
+	if e.Next() == "" {
 		return e.Code + ": " + e.Message
 	}
-	return e.Code + ": " + e.Message + "; " + e.Hint
+	return e.Code + ": " + e.Message + "; " + e.Next()
 }
 
 // Is reports whether target is ErrNotRunning and e has CodeNotRunning.
@@ -120,7 +145,8 @@ func encodeError(err error) error {
 		}
 	}
 	encoded := connect.NewError(e.Status, errors.New(e.Message))
-	if detail, err := connect.NewErrorDetail(&adminv1.ErrorDetail{Code: e.Code, Message: validUTF8(e.Message), Hint: validUTF8(e.Hint)}); err == nil {
+	fields := &adminv1.ErrorDetail{Code: e.Code, Message: validUTF8(e.Message), Phrase: e.Phrase, Hint: validUTF8(e.Hint), Command: validUTF8(e.Command)}
+	if detail, err := connect.NewErrorDetail(fields); err == nil {
 		encoded.AddDetail(detail)
 	}
 	return encoded
@@ -139,7 +165,7 @@ func decodeError(procedure string, err error) error {
 	for _, d := range received.Details() {
 		value, _ := d.Value() // nil for a detail of an unknown type
 		if detail, ok := value.(*adminv1.ErrorDetail); ok {
-			return &Error{Status: received.Code(), Code: detail.GetCode(), Message: detail.GetMessage(), Hint: detail.GetHint()}
+			return &Error{Status: received.Code(), Code: detail.Code, Message: detail.Message, Phrase: detail.Phrase, Hint: detail.Hint, Command: detail.Command}
 		}
 	}
 	// Connect itself rejected the request before it reached a handler.

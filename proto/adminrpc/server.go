@@ -16,7 +16,7 @@
 // Handlers return an [*Error], and the client receives an equal one. They identify
 // the user with [CallerFrom] and page their lists with [Paginate].
 //
-// Within proto, it may import entente/... and platform/...
+// Within proto, it may import entente/..., phrase and platform/...
 package adminrpc
 
 import (

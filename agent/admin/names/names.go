@@ -189,36 +189,33 @@ func isAboutConnection(p *adminv1.Problem) bool {
 		strings.HasPrefix(p.Code, "system.") && slices.Contains([]string{"read", "write", "log"}, p.Instance)
 }
 
-// mention matches the ways in which the agent's messages refer to a system or a sync.
-var mention = regexp.MustCompile(`\b(system|sync) ([\w.-]*\w)`)
-
-// Message returns the message of a problem with names in place of IDs.
-func (n *Names) Message(p *adminv1.Problem) string {
-	text, prefix := p.Message, ""
-	if rest, ok := strings.CutPrefix(text, p.Subject+": "); ok {
-		text, prefix = rest, n.Subject(p)+": "
-	}
-	return prefix + mention.ReplaceAllStringFunc(text, func(words string) string {
-		match := mention.FindStringSubmatch(words)
-		switch kind, id := match[1], match[2]; {
-		case kind == "sync" && n.syncs[id] != "" && slices.Contains(p.Pacts, id):
-			return n.syncs[id]
-		case strings.HasPrefix(p.Code, "partner."): // a partner's system may have the ID of one of this site
-			return words
-		case kind == "system" && id == p.Subject && n.Subject(p) != id:
-			return n.Subject(p)
-		case kind == "system":
-			return cmp.Or(n.systems[id], words)
+// Phrase returns a text with the names of its subjects. p may be nil.
+func (n *Names) Phrase(p *adminv1.Phrase) string {
+	var text strings.Builder
+	for _, part := range p.GetParts() {
+		switch part.Kind {
+		case adminv1.Phrase_KIND_SYSTEM:
+			text.WriteString(n.System(part.Text))
+		case adminv1.Phrase_KIND_SYNC:
+			text.WriteString(n.Sync(part.Text))
+		case adminv1.Phrase_KIND_CONNECTION:
+			text.WriteString(n.Connection(part.Text))
+		default:
+			text.WriteString(part.Text)
 		}
-		return words
-	})
+	}
+	return text.String()
 }
 
-// Labeled returns the message of a problem after the name of its subject, as in "Jira OPS: list versions: unavailable".
-// A message that begins with that name does not get it twice.
+// Message returns the phrase of a problem with the names of its subjects, or else its message.
+func (n *Names) Message(p *adminv1.Problem) string { return cmp.Or(n.Phrase(p.Phrase), p.Message) }
+
+// Labeled returns the Message of a problem after the name of its subject, if it has one, as in "Jira OPS: cannot be reached".
 func (n *Names) Labeled(p *adminv1.Problem) string {
-	label := n.Subject(p) + ": "
-	return label + strings.TrimPrefix(n.Message(p), label)
+	if p.Subject == "" {
+		return n.Message(p)
+	}
+	return n.Subject(p) + ": " + n.Message(p)
 }
 
 // distinguish returns the titles of items, and adds a remark in parentheses to those that are equal. It is the first of

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 )
 
@@ -110,24 +111,16 @@ func TestMessagesHaveNames(t *testing.T) {
 	n := namesOf([]string{"gitea gitea https://git.example", "gitea-2 gitea https://other.org", "jira jira https://acme.atlassian.net"},
 		"s gitea-2 gitea mirror ticket repository=acme/lib", "s jira jira mirror ticket project=OPS")
 	for want, p := range map[string]*adminv1.Problem{
-		"Gitea acme/lib is paused.":              {Subject: "gitea-2", Message: "system gitea-2 is paused."},
-		"Gitea (other.org): HTTP 401":            {Code: admin.CodeAuthFailed, Subject: "gitea-2", Message: "gitea-2: HTTP 401"},
-		"Gitea acme/lib: polling failed":         {Code: "system.unavailable", Instance: "read", Subject: "gitea", Message: "system gitea-2: polling failed"},
-		"Gitea acme/lib ⇄ Jira OPS: 2 conflicts": {Subject: "s", Pacts: []string{"s"}, Message: "sync s: 2 conflicts"},
-		"globex: system jira is paused":          {Code: admin.CodePartnerPaused, Subject: "s", Message: "globex: system jira is paused"},
-		"the system is busy; sync s again":       {Message: "the system is busy; sync s again"},
+		"Gitea acme/lib: is paused":              {Subject: "gitea-2", Message: "is paused"},
+		"Gitea (other.org): HTTP 401":            {Code: admin.CodeAuthFailed, Subject: "gitea-2", Message: "HTTP 401"},
+		"Gitea acme/lib ⇄ Jira OPS: 2 conflicts": {Subject: "s", Pacts: []string{"s"}, Message: "2 conflicts"},
+		"the system jira is busy; sync s again":  {Message: "the system jira is busy; sync s again"},
+		"Jira OPS: jira arrived from Gitea acme/lib through Gitea (other.org) in Gitea acme/lib ⇄ Jira OPS": {
+			Subject: "jira", Phrase: phrase.Format("jira arrived from %s through %s in %s", phrase.System("gitea-2"), phrase.Connection("gitea-2"), phrase.Sync("s")),
+		},
 	} {
-		if got := n.Message(p); got != want {
+		if got := n.Labeled(p); got != want {
 			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-func TestLabeledNamesTheSubjectOnce(t *testing.T) {
-	n := namesOf(usual, "s a jira escalate-to ticket project=OPS", "s b zendesk escalate-from ticket =")
-	for _, message := range []string{"unavailable", "a: unavailable", "system a: unavailable"} {
-		if got, want := n.Labeled(&adminv1.Problem{Subject: "a", Message: message}), "Jira OPS: unavailable"; got != want {
-			t.Errorf("%q: got %q, want %q", message, got, want)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func reportProblem(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 		doc.Fail("pact.invalid", root, "rename it", "%s", problem.Message)
 	case !ok:
 		doc.Fail("pact.invalid", problem.Path, missingKeySuggestion(part), "%s", problem.Message)
-	case strings.Contains(problem.Message, "lower-case"):
+	case isInvalidName(path, word):
 		simple := yamlfile.DidYouMean(word, []string{strings.ReplaceAll(strings.ToLower(word), " ", "_")})
 		if key, found := n.Get(word); found {
 			key.FailKey("pact.invalid", simple, "%s", problem.Message)
@@ -79,6 +79,18 @@ func reportProblem(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 	case f != nil:
 		reportField(n, p, f, part, problem.Message)
 	}
+}
+
+// isInvalidName reports whether the problem at path is that the name word has characters that are not allowed.
+func isInvalidName(path, word string) bool {
+	switch path {
+	case "/members":
+		_, err := crdt.ParseSite(word)
+		return word != "" && err != nil
+	case "/fields": // a duplicate has its own finding when the file is decoded
+		return word != ""
+	}
+	return path == "/metadata/name" || path == "/record"
 }
 
 // suggestionByPath has the suggestions for problems that quote no value.

@@ -69,7 +69,7 @@ func (h Hub) call(ctx context.Context, settings *tls.Config, f func(context.Cont
 		return refusal
 	case errors.Is(unreachable, errWrongPin):
 		return adminrpc.Refusedf("enroll.wrong_hub", "%v; the token was not sent", unreachable).
-			WithHint("check the hub's address with its operator; behind a proxy that inspects TLS, pass its CA with --websocket-ca")
+			WithHint("check the hub's address with its operator; behind a proxy that inspects TLS, Entente needs the proxy's CA").WithCommand("pass it with --websocket-ca")
 	}
 	return adminrpc.Unavailablef(string(wire.ReasonHubUnreachable), "%v", unreachable).
 		WithHint("check that the hub is running, and that no firewall or proxy blocks it")

@@ -22,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -88,8 +89,9 @@ func (r *report) addError(err error) {
 		return
 	}
 	p := result(problem.Critical, err.Error(), adviceFor(err))
+	p.Phrase = phrase.Format("%s", describeError(err))
 	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Class == connectors.ClassInvalid && e.Field != "" && e.Hint != "" && e.Err == nil {
-		p.Message = e.Field + ": " + e.Message // a step of the preparation is missing, so the failed call does not matter
+		p.Message, p.Phrase = e.Field+": "+e.Message, nil // a step of the preparation is missing, so the failed call does not matter
 	}
 	if isThrottled(err) {
 		p = result(problem.Warning, "some checks were left out, because the system limits the number of requests", "the sync keeps to that limit; to check again, wait a minute")
@@ -367,7 +369,7 @@ func checkWrites(ctx context.Context, c *spec.Config, s *spec.System, out *repor
 	}
 	out.addError(err)
 	if unchecked != "" {
-		out.add(accessCheck, result(problem.Skipped, "not checked: "+unchecked, trialAdvice(s)))
+		out.add(accessCheck, withTrialAdvice(result(problem.Skipped, "not checked: "+unchecked, ""), s))
 	} else if err == nil {
 		out.add(accessCheck, result(problem.Passed, "the account has the permissions for the sync's writes", ""))
 	}

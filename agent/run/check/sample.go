@@ -21,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -57,7 +58,7 @@ func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema con
 		if ctx.Err() != nil {
 			reason = "the system responded too slowly"
 		}
-		out.add(bindingCheck, result(problem.Skipped, "not checked: values and transitions, because "+reason, trialAdvice(s)))
+		out.add(bindingCheck, withTrialAdvice(result(problem.Skipped, "not checked: values and transitions, because "+reason, ""), s))
 		return
 	}
 	_, err = os.Stat(filepath.Join(c.Dir, "store"))
@@ -65,7 +66,7 @@ func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema con
 	out.add(bindingCheck, checkValues(b, records)...)
 	for _, f := range b.Fields() {
 		if b.Receives(f) && b.UsesTransitions(f) {
-			out.add(bindingCheck, checkStatuses(b, f, choicesOf(c, b, f), records, trialAdvice(s)))
+			out.add(bindingCheck, checkStatuses(s, f, choicesOf(c, b, f), records))
 		}
 	}
 }
@@ -91,12 +92,12 @@ func checkAccount(records []connectors.Record, caps connectors.Capabilities, nev
 
 // checkValues reports the values of the records that the agent would hold, each once.
 func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Problem {
-	type cause struct{ message, next string }
+	type cause struct{ words, message, next string } // words is message without technical details
 	affected, matched := map[cause][]string{}, 0
 	for i := range records {
 		mapped := b.Checks().PreviewRecord(&records[i], nil)
 		if p := mapped.MatchProblem; p != nil {
-			key := cause{"match fails: " + p.Message, cmp.Or(p.Suggestion, "correct the condition for sharing")}
+			key := cause{"the condition for sharing fails on them", "match fails: " + p.Message, cmp.Or(p.Suggestion, "correct the condition for sharing")}
 			affected[key] = append(affected[key], mapped.Name)
 		}
 		if !mapped.Matches || mapped.Restricted {
@@ -105,7 +106,8 @@ func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Pro
 		matched++
 		for _, t := range mapped.Fields {
 			if p := t.SendHold; t.IsHeld() {
-				key := cause{fmt.Sprintf("%s: %s: %s", t.Field, p.Code, p.Message), cmp.Or(p.Suggestion, "correct the rule")}
+				words := "their " + strings.ReplaceAll(string(t.Field), "_", " ") + " cannot be sent"
+				key := cause{words, fmt.Sprintf("%s: %s: %s", t.Field, p.Code, p.Message), cmp.Or(p.Suggestion, "correct the rule")}
 				affected[key] = append(affected[key], mapped.Name)
 			}
 		}
@@ -121,7 +123,10 @@ func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Pro
 	})
 	var items []*adminv1.Problem
 	for _, p := range problems[:min(len(problems), maxReported)] {
-		items = append(items, result(problem.Warning, fmt.Sprintf("%d of %d sampled records, such as %s, would wait in the inbox: %s", len(affected[p]), len(records), affected[p][0], p.message), p.next))
+		effect := fmt.Sprintf("%d of %d sampled records, such as %s, would wait in the inbox", len(affected[p]), len(records), affected[p][0])
+		item := result(problem.Warning, effect+": "+p.message, p.next)
+		item.Phrase = phrase.Format("%s, because %s", effect, p.words)
+		items = append(items, item)
 	}
 	if more := len(problems) - maxReported; more > 0 {
 		items = append(items, result(problem.Warning, fmt.Sprintf("%d more values would wait in the inbox", more), "correct those above, and check again"))
@@ -130,7 +135,8 @@ func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Pro
 }
 
 // checkStatuses reports the values of the status field f to which none of the records' transitions leads.
-func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records []connectors.Record, advice string) *adminv1.Problem {
+func checkStatuses(s *spec.System, f crdt.Field, choices []string, records []connectors.Record) *adminv1.Problem {
+	b := s.Binding
 	local := b.Locals(f)[0]
 	workflow, sampled := connectors.Workflow{}, map[string]value.Value{}
 	for i := range records {
@@ -166,7 +172,7 @@ func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records [
 		return result(problem.Warning, fmt.Sprintf("%s: the account has no transition from the sampled records' statuses that leads to %s; such changes would wait in the inbox", f, list),
 			"allow the transitions for the account's role, or map other statuses")
 	}
-	return result(problem.Skipped, fmt.Sprintf("not checked: whether %s can become %s, because the sampled records show no such transition", f, list), advice)
+	return withTrialAdvice(result(problem.Skipped, fmt.Sprintf("not checked: whether %s can become %s, because the sampled records show no such transition", f, list), ""), s)
 }
 
 // choicesOf returns the values of the pact's field f, if it is an enum.

@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/problem"
@@ -41,12 +42,12 @@ type TrialRequest struct {
 }
 
 // stepIn returns the result of one step of a trial. system is empty for a step that concerns the whole sync.
-func stepIn(system string, severity adminv1.Problem_Severity, message, remedy string) *adminv1.Problem {
-	return &adminv1.Problem{Check: "trial", Subject: system, Severity: severity, Message: message, Remedy: remedy}
+func stepIn(system string, severity adminv1.Problem_Severity, message *adminv1.Phrase, remedy string) *adminv1.Problem {
+	return &adminv1.Problem{Check: "trial", Subject: system, Severity: severity, Message: phrase.Text(message), Phrase: message, Remedy: remedy}
 }
 
 func skipped(system, format string, args ...any) *adminv1.Problem {
-	return stepIn(system, problem.Skipped, "skipped: "+fmt.Sprintf(format, args...), "")
+	return stepIn(system, problem.Skipped, phrase.Format("skipped: "+format, args...), "")
 }
 
 // Trial tests a running sync as a user would. In each system that shares records, it creates a marked one, changes it,
@@ -76,14 +77,14 @@ func Trial(ctx context.Context, c *spec.Config, api *admin.API, req TrialRequest
 
 // checkRunning returns why a sync could not carry a record now, or nil.
 func checkRunning(ctx context.Context, c *spec.Config, api *admin.API, name crdt.Pact) *adminv1.Problem {
-	skip := func(reason, next string) *adminv1.Problem {
-		step := skipped("", "all steps, because %s", reason)
+	skip := func(next, reason string, args ...any) *adminv1.Problem {
+		step := skipped("", "all steps, because "+reason, args...)
 		step.Remedy = next
 		return step
 	}
 	status, err := api.Status(ctx)
 	if err != nil {
-		return skip("Entente does not respond", "start Entente")
+		return skip("start Entente", "Entente does not respond")
 	}
 	for _, s := range c.Systems {
 		if s.BindingHeader().Pact() != name {
@@ -92,11 +93,11 @@ func checkRunning(ctx context.Context, c *spec.Config, api *admin.API, name crdt
 		running := lists.FindBy(status.Systems, (*adminv1.SystemStatus).GetSystem, s.Name)
 		switch {
 		case s.AwaitStart:
-			return skip("the sync has not been started", "start it, and try again")
+			return skip("start it, and try again", "the sync has not been started")
 		case s.Binding == nil || running == nil:
-			return skip("the sync does not run in "+s.Name+" yet", "the sync's status shows the cause")
+			return skip("the sync's status shows the cause", "the sync does not run in %s yet", phrase.System(s.Name))
 		case running.Pause != nil:
-			return skip(s.Name+" is paused", "resume it, and repeat the trial")
+			return skip("resume it, and repeat the trial", "%s is paused", phrase.System(s.Name))
 		}
 	}
 	return nil
@@ -127,8 +128,11 @@ func (t *trial) outside() []string {
 }
 
 func (t *trial) report(s *side, outcome adminv1.Problem_Severity, next, format string, args ...any) {
-	t.steps = append(t.steps, stepIn(s.Name, outcome, fmt.Sprintf(format, args...), next))
+	t.steps = append(t.steps, stepIn(s.Name, outcome, phrase.Format(format, args...), next))
 }
+
+// addDetail adds a technical detail to the step that was reported last.
+func (t *trial) addDetail(detail string) { t.steps[len(t.steps)-1].Detail = detail }
 
 func (t *trial) skip(s *side, format string, args ...any) {
 	t.steps = append(t.steps, skipped(s.Name, format, args...))
@@ -137,21 +141,21 @@ func (t *trial) skip(s *side, format string, args ...any) {
 // reportWrite reports a refused write of the trial itself. It is a failure only if the agent makes such writes too.
 func (t *trial) reportWrite(s *side, what string, needed bool, err error) {
 	if !needed {
-		t.skip(s, "the %s, because the trial could not write it: %v", what, err)
+		t.skip(s, "the %s, because the trial could not write it: %s", what, describeError(err))
 		return
 	}
 	next := adviceFor(err)
 	if e, ok := errors.AsType[*connectors.Error](err); !ok || e.Class == connectors.ClassInvalid && e.Hint == "" {
 		next = "the sync's write would be refused too; change the system's permissions, required fields or workflow, or its rules"
 	}
-	t.report(s, problem.Critical, next, "the %s was refused: %v", what, err)
+	t.report(s, problem.Critical, next, "the %s was refused: %s", what, describeError(err))
 }
 
 func (t *trial) run(ctx context.Context) {
 	defer t.cleanUp(ctx)
 	if t.origin.isTable() && t.origin.creates() && !await(ctx, func() bool { return t.isCaughtUp(ctx) }) {
 		step := skipped(t.origin.Name, "all steps, because rows are still on their way, and a new row could take the key of one")
-		step.Remedy = "after the first load, run: " + trialAdvice(t.origin.System)
+		step.Remedy, step.Command = "repeat the trial after the first load", []string{"doctor", "--trial", t.origin.Name}
 		t.steps = append(t.steps, step)
 		return
 	}
@@ -201,7 +205,7 @@ func (t *trial) createRecord(ctx context.Context) bool {
 	}
 	s.rec.Key = result.Key
 	if err := s.read(ctx); err != nil {
-		t.report(s, problem.Critical, adviceFor(err), "the new record cannot be read: %v", err)
+		t.report(s, problem.Critical, adviceFor(err), "the new record cannot be read: %s", describeError(err))
 		return false
 	}
 	t.report(s, problem.Passed, "", "created %s", nameOf(&s.rec))
@@ -222,12 +226,14 @@ func (t *trial) share(ctx context.Context) bool {
 func (t *trial) sync(ctx context.Context, s *side) bool {
 	resp, err := t.api.SyncRecord(ctx, &adminv1.SyncRecordRequest{System: s.Name, Record: string(s.rec.Key), Wait: durationpb.New(arrivalWait), Reason: trialReason})
 	if err != nil {
-		t.report(s, problem.Critical, "", "Entente did not read %s: %v", nameOf(&s.rec), err)
+		t.report(s, problem.Critical, "", "Entente did not read %s", nameOf(&s.rec))
+		t.addDetail(err.Error())
 		return false
 	}
 	if resp.State != adminv1.SyncRecordResponse_STATE_SHARED && resp.State != adminv1.SyncRecordResponse_STATE_REFRESHED {
 		cause := strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(resp.Cause.String(), "CAUSE_")), "_", " ")
-		t.report(s, problem.Critical, "the sync's status shows the cause", "Entente did not send %s (%s)%s", nameOf(&s.rec), cause, describeHolds(resp.Holds))
+		t.report(s, problem.Critical, "the sync's status shows the cause", "Entente did not send %s", nameOf(&s.rec))
+		t.addDetail(strings.Join(append([]string{cause}, lists.Map(resp.Holds, describeHold)...), "; "))
 		return false
 	}
 	return true
@@ -283,11 +289,11 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 		if slices.Contains(missing, s) {
 			t.reportMissing(ctx, t.origin, s, "copy")
 		} else if s.rec.Key == "" {
-			t.skip(s, "all steps, because the records of system %s are not copied here", t.origin.Name)
+			t.skip(s, "all steps, because the records of %s are not copied here", phrase.System(t.origin.Name))
 		} else if err := s.read(ctx); err != nil {
-			t.report(s, problem.Critical, adviceFor(err), "the copy cannot be read: %v", err)
+			t.report(s, problem.Critical, adviceFor(err), "the copy cannot be read: %s", describeError(err))
 		} else {
-			t.report(s, problem.Passed, "", "the copy of %s arrived from system %s as %s", nameOf(&t.origin.rec), t.origin.Name, nameOf(&s.rec))
+			t.report(s, problem.Passed, "", "the copy of %s arrived from %s as %s", nameOf(&t.origin.rec), phrase.System(t.origin.Name), nameOf(&s.rec))
 			copies = append(copies, s)
 		}
 	}
@@ -304,15 +310,14 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 
 // reportMissing reports a change that has not arrived, with the holds that may explain that.
 func (t *trial) reportMissing(ctx context.Context, from, to *side, what string) {
-	t.report(to, problem.Critical, "for more about the cause, see the timeline of record "+t.record,
-		"the %s did not arrive from system %s within a minute%s", what, from.Name, describeHolds(t.explain(ctx).GetHolds()))
+	holds := t.explain(ctx).GetHolds()
+	t.report(to, problem.Critical, "the record's history shows the cause", "the %s did not arrive from %s within a minute", what, phrase.System(from.Name))
+	t.addDetail(strings.Join(lists.Map(holds, describeHold), "; "))
+	t.steps[len(t.steps)-1].Command = []string{"record", "trace", t.record}
 }
 
-func describeHolds(holds []*adminv1.Hold) (text string) {
-	for _, h := range holds {
-		text += fmt.Sprintf("; system %s has stopped %s: %s: %s", h.System, cmp.Or(h.Field, "a change"), h.Code, strings.TrimSuffix(h.Message, "."))
-	}
-	return text
+func describeHold(h *adminv1.Hold) string {
+	return fmt.Sprintf("system %s has stopped %s: %s: %s", h.System, cmp.Or(h.Field, "a change"), h.Code, strings.TrimSuffix(h.Message, "."))
 }
 
 // try makes those changes in from that the bindings promise to others, and waits for all of them together.
@@ -347,8 +352,8 @@ func (t *trial) try(ctx context.Context, from *side, others []*side, kinds ...ch
 		return
 	}
 	if len(sent) > 0 {
-		t.skip(from, "the arrival of the %s at %s, because the trial cannot read that system; the hub has what was sent",
-			strings.Join(sent, " and the "), strings.Join(t.unreadable(), " and "))
+		t.skip(from, "the arrival of the %s at %s, because the trial cannot read that system; Entente has sent it",
+			strings.Join(sent, " and the "), t.unreadable())
 	}
 	await(ctx, func() bool {
 		for _, s := range others {
@@ -357,7 +362,7 @@ func (t *trial) try(ctx context.Context, from *side, others []*side, kinds ...ch
 		pending = slices.DeleteFunc(pending, func(a arrival) bool {
 			arrived := a.hasArrived(ctx, a.to)
 			if arrived {
-				t.report(a.to, problem.Passed, "", "the %s arrived from system %s", a.name, from.Name)
+				t.report(a.to, problem.Passed, "", "the %s arrived from %s", a.name, phrase.System(from.Name))
 			}
 			return arrived
 		})
@@ -368,12 +373,16 @@ func (t *trial) try(ctx context.Context, from *side, others []*side, kinds ...ch
 	}
 }
 
-// unreadable returns the partners and the targets whose copies the trial cannot read.
-func (t *trial) unreadable() []string {
-	names := slices.Clone(t.partners)
+// unreadable names the partners and the targets whose copies the trial cannot read. It has no parts if there are none.
+func (t *trial) unreadable() *adminv1.Phrase {
+	names := phrase.Format("%s", strings.Join(t.partners, " and "))
 	for _, s := range t.targets {
-		if s.object == nil && s.rec.Key != "" {
-			names = append(names, s.Name)
+		switch {
+		case s.object != nil || s.rec.Key == "":
+		case len(names.Parts) == 0:
+			names = phrase.Format("%s", phrase.System(s.Name))
+		default:
+			names = phrase.Format("%s and %s", names, phrase.System(s.Name))
 		}
 	}
 	return names
@@ -392,12 +401,12 @@ func (t *trial) receiversOf(c *change, from *side, others []*side) (receivers []
 		case c.isReceivedBy(to):
 			receivers = append(receivers, to)
 		default:
-			t.skip(to, "the %s from %s, because this system does not receive it", c.name, from.Name)
+			t.skip(to, "the %s from %s, because this system does not receive it", c.name, phrase.System(from.Name))
 		}
 	}
-	unseen = from == t.origin && len(t.unreadable()) > 0
+	unseen = from == t.origin && len(t.unreadable().GetParts()) > 0
 	if unseen && c.isFetched {
-		t.skip(from, "the %s for %s, because the trial cannot tell when it may delete it", c.name, strings.Join(t.unreadable(), " and "))
+		t.skip(from, "the %s for %s, because the trial cannot tell when it may delete it", c.name, t.unreadable())
 		return receivers, false
 	}
 	return receivers, unseen
@@ -424,7 +433,7 @@ func (t *trial) cleanUp(ctx context.Context) {
 		case !syncsDelete || !s.isTable() || !s.b.OnDelete().Delete:
 			t.remove(ctx, s)
 		case await(ctx, func() bool { return connectors.ClassOf(s.read(ctx)) == connectors.ClassNotFound || s.rec.Deleted }):
-			t.report(s, problem.Passed, "", "the deletion arrived from system %s", t.origin.Name)
+			t.report(s, problem.Passed, "", "the deletion arrived from %s", phrase.System(t.origin.Name))
 		default:
 			t.reportMissing(ctx, t.origin, s, "deletion")
 			t.remove(ctx, s)
@@ -449,7 +458,8 @@ func (t *trial) unlink(ctx context.Context, s *side) {
 		req.Hash = resp.GetHash()
 		return resp.GetAlreadyDone() || resp.GetState() == adminv1.ChangeState_CHANGE_STATE_DONE
 	}) {
-		t.report(s, problem.Warning, "unlink record "+t.record+" from "+s.Name, "could not unlink %s: %v", nameOf(&s.rec), err)
+		t.report(s, problem.Warning, "unlink it yourself", "could not unlink %s", nameOf(&s.rec))
+		t.addDetail(fmt.Sprintf("record %s: %v", t.record, err))
 	}
 }
 
@@ -468,7 +478,7 @@ func (t *trial) remove(ctx context.Context, s *side) bool {
 		return false
 	}
 	t.report(s, problem.Warning, "delete it if you like: "+cmp.Or(s.rec.URL, nameOf(&s.rec)), "could neither delete nor close the test record %s", nameOf(&s.rec))
-	t.steps[len(t.steps)-1].Detail = err.Error()
+	t.addDetail(err.Error())
 	return false
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -69,12 +70,13 @@ func openSide(ctx context.Context, c *spec.Config, system *spec.System) (*side, 
 	return s, nil
 }
 
-// trialAdvice returns the next step for something that only a write can test.
-func trialAdvice(s *spec.System) string {
-	if s.Binding == nil || s.Binding.SendsOnly() {
-		return "after the first writes, look at the inbox"
+// withTrialAdvice sets the next step of a result about something that only a write can test, and returns the result.
+func withTrialAdvice(p *adminv1.Problem, s *spec.System) *adminv1.Problem {
+	p.Remedy = "after the first writes, look at the inbox"
+	if s.Binding != nil && !s.Binding.SendsOnly() {
+		p.Remedy, p.Command = "run a trial", []string{"doctor", "--trial", s.Name}
 	}
-	return "entente doctor --trial " + s.Name
+	return p
 }
 
 func (s *side) creates() bool { return binding.CreatesRecords(s.b) }
@@ -150,7 +152,7 @@ func planType(ctx context.Context, c *spec.Config, systems []*spec.System) (tria
 	for _, system := range systems {
 		s, err := openSide(ctx, c, system)
 		if err != nil {
-			return nil, []*adminv1.Problem{stepIn(system.Name, problem.Critical, err.Error(), adviceFor(err))}
+			return nil, []*adminv1.Problem{stepIn(system.Name, problem.Critical, phrase.Format("%s", describeError(err)), adviceFor(err))}
 		}
 		sides = append(sides, s)
 	}

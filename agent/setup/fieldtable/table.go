@@ -21,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Table has the fields of one record type.
@@ -205,15 +206,38 @@ func (c Cell) Warnings() []*adminv1.Problem { return c.about(c.Draft.GetWarnings
 // about returns each finding about the cell's rule once, although several of its lines may have caused it.
 func (c Cell) about(all []*adminv1.Problem) (found []*adminv1.Problem) {
 	for _, f := range all {
-		if value, ok := strings.CutPrefix(f.Message, strconv.Quote(c.Local().Name)+" has no value "); ok {
-			f = proto.CloneOf(f)
-			f.Message = c.Title + " has no value " + value + " for " + c.Label
+		if !IsUnder(f.Path, "/fields/"+string(c.Field.Name)) {
+			continue
 		}
-		if IsUnder(f.Path, "/fields/"+string(c.Field.Name)) && !lists.ContainsBy(found, (*adminv1.Problem).GetMessage, f.Message) {
+		if value := c.unknownValue(f); value != "" {
+			f = proto.CloneOf(f)
+			f.Message = c.Title + " has no value " + strconv.Quote(value) + " for " + c.Label
+		}
+		if !lists.ContainsBy(found, (*adminv1.Problem).GetMessage, f.Message) {
 			found = append(found, f)
 		}
 	}
 	return found
+}
+
+// unknownValue returns the value in the cell's table of values that a finding points at, if the system lacks it, or else "".
+func (c Cell) unknownValue(f *adminv1.Problem) string {
+	options := c.Local().Options
+	if f.Code != "binding.local_field" || len(options) == 0 || !IsUnder(f.Path, "/fields/"+string(c.Field.Name)+"/map") {
+		return ""
+	}
+	doc, _ := yamlfile.Parse("", []byte(c.Draft.Source)) // the finding is from this text
+	if doc == nil {
+		return ""
+	}
+	n := doc.Node(f.Path)
+	if items := n.Items(); len(items) == 1 {
+		n = items[0]
+	}
+	if value, _ := n.Text(); !lists.ContainsBy(options, (*adminv1.ValueChoice).GetValue, value) {
+		return value
+	}
+	return ""
 }
 
 // FittingFields returns the names of the local fields that the cell can have.

@@ -156,8 +156,10 @@ func TestFindingAppearsOnceWithTheSystemsName(t *testing.T) {
 	_, row := statusTable(t)
 	cell := row.Cells[0]
 	cell.Title, cell.Label, cell.Rule.LocalFields = "Redmine", "Status", []string{"status"}
-	for _, path := range []string{"/fields/status/map/open", "/fields/status/map/done"} {
-		cell.Draft.Errors = append(cell.Draft.Errors, &adminv1.Problem{Path: path, Message: `"status" has no value "Feedback"`})
+	cell.Draft.Source = "fields: {status: {map: {open: [New, Feedback], done: Feedback}}}"
+	cell.Draft.LocalFields = []*adminv1.LocalField{{Name: "status", Options: []*adminv1.ValueChoice{{Value: "New"}}}}
+	for _, path := range []string{"/fields/status/map/open/1", "/fields/status/map/done"} {
+		cell.Draft.Errors = append(cell.Draft.Errors, &adminv1.Problem{Code: "binding.local_field", Path: path, Message: "the agent's words about " + path})
 	}
 	if got := cell.Errors(); len(got) != 1 || got[0].Message != `Redmine has no value "Feedback" for Status` {
 		t.Errorf("got %v", got)

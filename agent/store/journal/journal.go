@@ -52,6 +52,7 @@ const (
 	DeletedElsewhere Kind = "deleted_elsewhere" // another site's delete was applied here
 	Linked           Kind = "linked"            // an operator linked or merged two records
 	Unlinked         Kind = "unlinked"          // an operator unlinked or split two records
+	FormerNumber     Kind = "former_number"     // follows Unlinked; the note is only the number of the unlinked local record
 )
 
 // Line is one event in a record's timeline.

@@ -77,7 +77,7 @@ func TestTrialGoesThroughTheSync(t *testing.T) {
 	before, _, _ := strings.Cut(text, "  attachments:")
 	rig.WriteFile(t, path, before+"  attachments: {field: attachments, direction: receive, max: 10}\n")
 	in.Entente("agent", "reload")
-	in.wantFailure("; system team has stopped", "doctor", "--check", "sync", "--trial", "team")
+	in.wantFailure(": system team has stopped", "doctor", "--check", "sync", "--trial", "team")
 	awaitTitles(t, team, "")
 	in.wantNoTrace()
 }
@@ -139,7 +139,7 @@ func TestTrialAsksBeforeItReachesThePublic(t *testing.T) {
 	args := []string{"sync", "create", in.addSystem("code", repository), in.addSystem("team", day.Simulate(t, "jira", false)), "--template", "mirror"}
 	wantText(t, in.try(append(args, "--public", "--yes", "--try")...), "skipped: all steps", "public in code")
 	awaitTitles(t, repository, "")
-	wantText(t, in.try("doctor", "--check", "sync", "--trial", "code", "--outside"), "code: the comment arrived from system team")
+	wantText(t, in.try("doctor", "--check", "sync", "--trial", "code", "--outside"), "code: the comment arrived from team")
 }
 
 func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {

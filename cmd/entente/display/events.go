@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin/inboxtext"
 	"github.com/entente-sync/entente/agent/admin/names"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/lists"
@@ -50,8 +51,8 @@ var eventWords = map[string]string{
 	"left_scope":        "{from} no longer meets the conditions, so it does not sync.",
 	"reentered_scope":   "{from} meets the conditions and syncs again.",
 	"deleted_elsewhere": "The deletion was applied to {from}.",
-	"linked":            "A link in {place} was made.",
-	"unlinked":          "The link in {place} was removed.",
+	"linked":            "{from} was linked.",
+	"unlinked":          "{from} was unlinked.",
 
 	"person.unidentified": "The {field} of {from} changed to a person whom Entente cannot identify.",
 }
@@ -61,6 +62,8 @@ type story struct {
 	names  *names.Names
 	record *adminv1.SharedRecord
 	*adminv1.TraceRecordResponse
+	// copies are those of the record at the time of the event that is being described.
+	copies []*adminv1.SystemCopy
 	// byOp has the events that concern each version, in order.
 	byOp map[string][]*adminv1.TraceEvent
 }
@@ -76,7 +79,9 @@ func History(n *names.Names, record *adminv1.SharedRecord, trace *adminv1.TraceR
 			begun = e.At
 		}
 	}
-	for _, e := range trace.GetEvents() {
+	copies := copiesAtEvents(record.GetCopies(), trace.GetEvents())
+	for i, e := range trace.GetEvents() {
+		s.copies = copies[i]
 		isFirstValue := e.Kind != "version" && e.Base == "" && !s.isEntry(e) && !e.At.AsTime().After(begun.AsTime())
 		one := s.describe(e, isFirstValue)
 		// The elements of a set are edited together, and so are the fields that a system keeps in one.
@@ -87,6 +92,28 @@ func History(n *names.Names, record *adminv1.SharedRecord, trace *adminv1.TraceR
 		}
 	}
 	slices.Reverse(all)
+	return all
+}
+
+// copiesAtEvents returns the copies that a record had at each of its events, which are in the order of time. A copy that has
+// been unlinked since has the number that it had, or none if that is unknown.
+func copiesAtEvents(present []*adminv1.SystemCopy, events []*adminv1.TraceEvent) [][]*adminv1.SystemCopy {
+	all, copies := make([][]*adminv1.SystemCopy, len(events)), present
+	for i, e := range slices.Backward(events) {
+		// A partner reports only its present number, and a later report replaces it.
+		site, system, isNumber := crdt.Field(e.Field).NumberOf()
+		at := slices.IndexFunc(copies, func(c *adminv1.SystemCopy) bool {
+			if IsLocal(c) {
+				return e.Kind == "unlinked" && c.System == e.System
+			}
+			return e.Kind == "received" && e.Base != "" && isNumber && c.Site == string(site) && c.System == system
+		})
+		if at >= 0 {
+			copies = slices.Clone(copies)
+			copies[at] = &adminv1.SystemCopy{Site: copies[at].Site, System: copies[at].System, State: copies[at].State, Number: e.Number}
+		}
+		all[i] = copies
+	}
 	return all
 }
 
@@ -126,7 +153,7 @@ func (s *story) describe(e *adminv1.TraceEvent, isFirstValue bool) Sentence {
 		"{from}", s.refer(one.From), "{to}", s.refer(one.To), "{place}", Place(s.names, one.From),
 		"{field}", one.subject, "{who}", person(e), "{value}", s.valueIn(one.From, e), "{result}", s.valueIn(one.To, e),
 	).Replace(text)
-	if strings.HasPrefix(one.Text, "the copy") {
+	if strings.HasPrefix(text, "{from}") && Number(one.From) == "" { // a number keeps its case
 		one.Text = inboxtext.Capitalize(one.Text)
 	}
 	return one
@@ -223,7 +250,7 @@ func (s *story) isEntry(e *adminv1.TraceEvent) bool {
 
 // copyOf returns the copy in one of the agent's systems or, if system is "", the copy at a site.
 func (s *story) copyOf(system, site string) *adminv1.SystemCopy {
-	found := lists.Find(s.record.Copies, func(c *adminv1.SystemCopy) bool {
+	found := lists.Find(s.copies, func(c *adminv1.SystemCopy) bool {
 		return IsLocal(c) && c.System == system || system == "" && c.Site == site
 	})
 	if system != "" {
@@ -234,7 +261,7 @@ func (s *story) copyOf(system, site string) *adminv1.SystemCopy {
 
 // other returns the first copy besides c, or nil.
 func (s *story) other(c *adminv1.SystemCopy) *adminv1.SystemCopy {
-	return lists.Find(s.record.Copies, func(other *adminv1.SystemCopy) bool { return other != c })
+	return lists.Find(s.copies, func(other *adminv1.SystemCopy) bool { return other != c })
 }
 
 // refer names a copy by its number. It adds the place if that is a partner, or if the numbers of two sides look alike.

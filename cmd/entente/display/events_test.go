@@ -68,3 +68,43 @@ func TestHistory(t *testing.T) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }
+
+func TestHistoryNamesTheRecordsAsTheyWere(t *testing.T) {
+	n := names.New("acme", []*adminv1.PactInfo{{Name: "ops"}},
+		[]*adminv1.Mapping{{System: "desk", Connection: "desk", Pact: "ops", Template: "escalate-from"}, {System: "team", Connection: "team", Pact: "ops"}},
+		[]*adminv1.ConnectionInfo{{Name: "desk", Title: "Zendesk"}, {Name: "team", Title: "Jira"}})
+	desk := &adminv1.SystemCopy{System: "desk", Number: "1", State: adminv1.SystemCopy_STATE_SYNCING}
+	comment := func(system, site, op string) *adminv1.TraceEvent {
+		return &adminv1.TraceEvent{Kind: "edited", System: system, Field: "comments", Part: op, Version: &adminv1.FieldVersion{Op: op, Site: site}}
+	}
+	for _, c := range []struct {
+		other  *adminv1.SystemCopy
+		events []*adminv1.TraceEvent
+		want   []string
+	}{{
+		&adminv1.SystemCopy{System: "team", Number: "OPS-5", State: adminv1.SystemCopy_STATE_SYNCING},
+		[]*adminv1.TraceEvent{
+			{Kind: "shared", System: "desk"}, {Kind: "created", System: "team"}, comment("team", "", "c1"),
+			{Kind: "unlinked", System: "team", Number: "OPS-2"}, {Kind: "linked", System: "team"}, comment("team", "", "c2"),
+		},
+		[]string{"A comment on OPS-5 was shared.", "OPS-5 was linked.", "OPS-2 was unlinked.", "A comment on OPS-2 was shared.", "#1 was escalated as OPS-2."},
+	}, {
+		&adminv1.SystemCopy{Site: "globex", System: "snow", Number: "INC-9"},
+		[]*adminv1.TraceEvent{
+			comment("", "globex", "c1"), {Kind: "received", Field: "~number/globex/snow", Base: "n1"}, comment("", "globex", "c2"),
+		},
+		[]string{"A comment on INC-9 at globex was shared.", "A comment on the copy in globex was shared."},
+	}} {
+		trace := &adminv1.TraceRecordResponse{Events: c.events, CopyFields: []*adminv1.FieldInCopy{{System: "desk", Field: "comments", Type: string(pact.TypeComments)}}}
+		for i, e := range c.events {
+			e.At = timestamppb.New(time.Unix(int64(i), 0))
+		}
+		var got []string
+		for _, s := range History(n, &adminv1.SharedRecord{Copies: []*adminv1.SystemCopy{desk, c.other}}, trace) {
+			got = append(got, s.Text)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("got  %q\nwant %q", got, c.want)
+		}
+	}
+}

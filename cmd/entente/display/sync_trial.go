@@ -5,7 +5,10 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // OutsideUsage describes the flag --outside, which answers [TrialQuestion] in advance.
@@ -29,4 +32,24 @@ func RunTrial(ctx context.Context, api *admin.API, pact, system string, allow fu
 	}
 	resp, err = api.CheckSetup(ctx, req)
 	return resp.GetChecks(), err
+}
+
+// CheckDetail returns the technical details of a check or of a trial's step, or "" if its words leave nothing out.
+func CheckDetail(p *adminv1.Problem) string {
+	if p.Phrase != nil && phrase.Text(p.Phrase) != p.Message {
+		return problem.Cause(p)
+	}
+	return p.Detail
+}
+
+// CheckLine returns a check or a trial's step for the command line, with its technical details and its remedy.
+func CheckLine(n *names.Names, p *adminv1.Problem) string {
+	line := n.Labeled(p)
+	if detail := CheckDetail(p); detail != "" {
+		line += " (" + detail + ")"
+	}
+	if p.Remedy != "" {
+		line += "; " + p.Remedy
+	}
+	return line
 }

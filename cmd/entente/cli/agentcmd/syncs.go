@@ -65,7 +65,7 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 	})
 	out.Problems = lists.Map(problems, func(p *adminv1.Problem) string {
 		named := proto.CloneOf(p)
-		named.Message = s.Names.Message(p)
+		named.Message = s.Names.Labeled(p)
 		return problem.Line(named)
 	})
 	out.Linked = display.CountLinked(status, s.Name)

@@ -115,8 +115,8 @@ func (d *doctor) runTrial(ctx context.Context, c *agent.Config, name string) {
 		return
 	}
 	for _, f := range d.findings {
-		if f.Remedy == "entente doctor --trial "+name {
-			f.Remedy = "see the trial below"
+		if slices.Equal(f.Command, []string{"doctor", "--trial", name}) {
+			f.Remedy, f.Command = "see the trial below", nil
 		}
 	}
 	steps, err := display.RunTrial(ctx, admin.NewClient(c.AdminSocket), string(c.Systems[i].BindingHeader().Pact()), name, d.AllowOutside)
@@ -127,6 +127,7 @@ func (d *doctor) runTrial(ctx context.Context, c *agent.Config, name string) {
 	tried := false
 	for _, step := range steps {
 		step.Subject = "system " + cmp.Or(step.Subject, name)
+		step.Message, step.Detail = problem.Cause(step), ""
 		d.report(step, mask)
 		tried = tried || step.Severity != problem.Skipped
 	}

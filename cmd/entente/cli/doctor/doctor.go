@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -73,6 +74,9 @@ func (d *doctor) fail(check, subject, next, format string, args ...any) {
 
 // report adds a finding. Unless it names another party, the user must act on it.
 func (d *doctor) report(p *adminv1.Problem, redacted string) {
+	if p.Phrase = nil; len(p.Command) > 0 { // the phrase repeats the message, and would not be redacted
+		p.Remedy += ": entente " + strings.Join(p.Command, " ")
+	}
 	if p.Party = cmp.Or(p.Party, problem.User); p.Severity == problem.Passed || p.Severity == problem.Info {
 		p.Party, p.Remedy = "", ""
 	}

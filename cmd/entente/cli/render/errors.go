@@ -116,7 +116,7 @@ func Error(c *cobra.Command, err error) int {
 	if admin, ok := errors.AsType[*adminrpc.Error](err); ok {
 		// The server does not know the flags by which the user selected it.
 		original := admin.Error()
-		admin.Hint = Commands(c, admin.Hint)
+		admin.Hint, admin.Command = Commands(c, admin.Hint), Commands(c, admin.Command)
 		message = strings.Replace(message, original, admin.Error(), 1)
 	}
 	if Structured(c) && format(c) != "name" {
@@ -152,7 +152,7 @@ func describe(c *cobra.Command, err error) errorInfo {
 	var remote *wire.Error
 	switch {
 	case errors.As(err, &admin):
-		out = errorInfo{admin.Code, admin.Message, admin.Hint}
+		out = errorInfo{admin.Code, admin.Message, admin.Next()}
 	case errors.As(err, &backupErr):
 		out.Code, out.Message, out.Next = string(backupErr.Code), backupErr.Err.Error(), backup.NextStep(backupErr.Code)
 	case errors.As(err, &remote):

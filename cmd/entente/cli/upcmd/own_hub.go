@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/cmd/entente/cli/hubcmd"
@@ -78,7 +79,11 @@ func (h *ownHub) loopbackAddress() string { return loopback(h.node.Addr().Port) 
 
 func (h *ownHub) Describe() *adminv1.OwnHub {
 	listen := h.node.Addr()
-	return &adminv1.OwnHub{Port: uint32(listen.Port), LoopbackOnly: listen.IP.IsLoopback(), PublicAddress: strings.Join(h.node.PublicAddresses(), ", ")}
+	out := &adminv1.OwnHub{Port: uint32(listen.Port), LoopbackOnly: listen.IP.IsLoopback(), PublicAddress: strings.Join(h.node.PublicAddresses(), ", ")}
+	if at := h.node.Hub.NewestBackup().Verified; !at.IsZero() {
+		out.LastBackup = timestamppb.New(at)
+	}
+	return out
 }
 
 func (h *ownHub) File() string { return hubFile }

@@ -20,21 +20,30 @@ import (
 
 const (
 	minPasswordRunes = 12
-	maxPasswordBytes = 72 // the limit of bcrypt
+	maxPasswordRunes = 72
+	maxBcryptBytes   = 72
 
 	browserLifetime = 365 * 24 * time.Hour
 )
 
 func (a *account) setPassword(password string) error {
-	if utf8.RuneCountInString(password) < minPasswordRunes || len(password) > maxPasswordBytes {
-		return fmt.Errorf("use %d to %d characters", minPasswordRunes, maxPasswordBytes)
+	if n := utf8.RuneCountInString(password); n < minPasswordRunes || n > maxPasswordRunes {
+		return fmt.Errorf("use %d to %d characters", minPasswordRunes, maxPasswordRunes)
 	}
 	if isGuessable(password, a.Name) {
 		return errors.New("this password is too easy to guess. Avoid common passwords, your name, and rows of keys or digits; three unrelated words work well")
 	}
-	hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.DefaultCost)
+	hash, err := bcrypt.GenerateFromPassword(bcryptInput(password), bcrypt.DefaultCost)
 	a.Password, a.Initial = string(hash), false
 	return err
+}
+
+// bcryptInput returns a password, or its digest if it has more bytes than bcrypt takes, as one in Cyrillic may.
+func bcryptInput(password string) []byte {
+	if len(password) <= maxBcryptBytes {
+		return []byte(password)
+	}
+	return fmt.Appendf(nil, "sha256:%x", sha256.Sum256([]byte(password)))
 }
 
 // hasPassword takes equally long for an account without a password, and for the zero account.
@@ -43,7 +52,7 @@ func (a account) hasPassword(password string) bool {
 		_, _ = bcrypt.GenerateFromPassword(nil, bcrypt.DefaultCost) // only its duration matters
 		return false
 	}
-	return bcrypt.CompareHashAndPassword([]byte(a.Password), []byte(password)) == nil
+	return bcrypt.CompareHashAndPassword([]byte(a.Password), bcryptInput(password)) == nil
 }
 
 // checkPassword signs in with a name and a password. See attempts for its limits.

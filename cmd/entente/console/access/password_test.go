@@ -127,3 +127,17 @@ func TestIdleConnectionsLockNobodyOut(t *testing.T) {
 	b.Timeout = 8 * time.Second // before the server gives up on the idle ones
 	want(t, b.get("/login"), loginPage)
 }
+
+func TestLengthOfAPasswordIsInCharacters(t *testing.T) {
+	const cyrillic = "съешь же ещё этих мягких французских булок да выпей"
+	a := &account{Name: "kim"}
+	if err := a.setPassword(cyrillic + "!"); err != nil {
+		t.Fatal(err)
+	}
+	if !a.hasPassword(cyrillic+"!") || a.hasPassword(cyrillic+"?") {
+		t.Error("the last character does not count")
+	}
+	if a.setPassword(cyrillic+cyrillic) == nil {
+		t.Error("a password of 102 characters was accepted")
+	}
+}

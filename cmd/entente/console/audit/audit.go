@@ -45,7 +45,7 @@ func Register(site *web.Site, api *admin.API) {
 }
 
 func (p *pages) list(r *web.Request) (web.Response, error) {
-	req := readFilters(r.Form)
+	req := readFilters(r.Form, web.Names(r.Ctx))
 	if !r.Valid() {
 		return p.page(r.Form, &adminv1.ListAuditEventsResponse{}), nil
 	}
@@ -65,7 +65,7 @@ func (p *pages) page(form *web.Form, resp *adminv1.ListAuditEventsResponse) web.
 }
 
 func (p *pages) export(r *web.Request) (web.Response, error) {
-	req := readFilters(r.Form)
+	req := readFilters(r.Form, web.Names(r.Ctx))
 	req.PageSize = adminrpc.MaxPageSize
 	rows := [][]string{{"time", "by", "action", "reason", "details"}}
 	for r.Valid() {
@@ -98,15 +98,23 @@ func csvRow(e *adminv1.AuditEvent) []string {
 	return []string{at, e.By, e.Action, e.Reason, strings.Join(pairs, ", ")}
 }
 
-func readFilters(form *web.Form) *adminv1.ListAuditEventsRequest {
+func readFilters(form *web.Form, n *names.Names) *adminv1.ListAuditEventsRequest {
 	req := &adminv1.ListAuditEventsRequest{
-		NewestFirst: true, By: form.Get("by"), Action: form.Get("action"), Pact: form.Get("pact"),
+		NewestFirst: true, By: form.Get("by"), Action: form.Get("action"), Pact: syncID(n, form.Get("pact")),
 		Since: readDay(form, "from", 0), Until: readDay(form, "to", 24*time.Hour-time.Nanosecond),
 	}
 	if req.Since != nil && req.Until != nil && req.Until.AsTime().Before(req.Since.AsTime()) {
 		form.Fail("to", "the last day is before the first")
 	}
 	return req
+}
+
+// syncID returns the ID of the sync with a name. An ID stands for itself.
+func syncID(n *names.Names, name string) string {
+	if name == "" || n.Sync(name) != name {
+		return name
+	}
+	return n.ID(name)
 }
 
 // readDay returns the time at an offset into the day in a field, in UTC, or nil if the field is empty
@@ -136,7 +144,7 @@ func details(n *names.Names, e *adminv1.AuditEvent, wantProminent bool) (list []
 		}
 		if wantProminent && isProminent {
 			list = append(list, detail{label, name})
-		} else if !wantProminent && (!isProminent || name != id) { // the filter needs the ID of a sync
+		} else if !wantProminent && (!isProminent || name != id) { // only the ID stays when a sync is removed
 			list = append(list, detail{key, id})
 		}
 	}

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -55,5 +57,18 @@ func TestExportHasAllPagesAndNoFormula(t *testing.T) {
 	body := c.Get("/audit/export").Want("2026-03-02T12:00:00Z,\"'=cmd", ",,damaged line").Body
 	if strings.Contains(body, `,"=`) || strings.ContainsRune(body, '\u202E') {
 		t.Errorf("the export is not inert: %q", body)
+	}
+}
+
+func TestSyncIsFoundByTheNameThatTheLogShows(t *testing.T) {
+	c, log := webtest.New(t), &fakeLog{}
+	c.Names = names.New("acme", []*adminv1.PactInfo{{Name: "ops"}},
+		[]*adminv1.Mapping{{System: "a", Connection: "a", Pact: "ops"}, {System: "b", Connection: "b", Pact: "ops"}},
+		[]*adminv1.ConnectionInfo{{Name: "a", Title: "Zendesk"}, {Name: "b", Title: "Jira"}})
+	Register(c.Site, &admin.API{AuditServiceClient: log})
+	for _, name := range []string{"Zendesk ⇄ Jira", "zendesk jira", "ops"} {
+		if c.Get("/audit?pact=" + url.QueryEscape(name)).Want("Zendesk ⇄ Jira"); log.last.Pact != "ops" {
+			t.Errorf("%s selects %s", name, log.last.Pact)
+		}
 	}
 }

@@ -104,7 +104,7 @@ func (p *pages) saveField(r *web.Request, f *editForm) (web.Response, error) {
 	if len(change.Bindings) == 0 {
 		return web.Redirect(f.Back, ""), nil
 	}
-	return p.startReview(r, &review{Change: change, Done: f.Back})
+	return p.startReview(r, &review{Change: change, Done: f.Back, Partial: f.PairsNewField()})
 }
 
 // PairsNewField reports whether the form has new pairs for a field that a running system only now begins to sync. The

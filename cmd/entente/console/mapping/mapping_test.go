@@ -257,6 +257,17 @@ func TestReviewOfSeveralSystems(t *testing.T) {
 	}
 }
 
+// Each plan has the other system's present rules, so none finds the records that get the new pairs.
+func TestNewPairsAreReviewedAlthoughThePlansFindNothing(t *testing.T) {
+	c, f := serve(t)
+	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_DONE, Hash: "impact", Outcome: &adminv1.PlanOutcome{}}
+	c.Post("/mappings/desk/review", "step", "status", "plan", "p1", "change", `{"bindings": [{"system": "desk"}]}`, "done", "/mappings/desk", "partial", "true").
+		Want("Apply changes", "existing records get the values", `name="partial"`).WantNot("No record changes now")
+	if len(f.Saved) > 0 {
+		t.Errorf("applied %v without a review", f.Saved)
+	}
+}
+
 func TestPreviewCallsOnlySharedRecordsShared(t *testing.T) {
 	c, _ := serve(t)
 	c.Get("/mappings/desk?record=SHARING_SHARED").Want("T-1 is shared")

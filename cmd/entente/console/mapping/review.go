@@ -31,6 +31,8 @@ type review struct {
 	Problem     string
 	// Busy means that another plan is running.
 	Busy bool
+	// Partial means that the plans do not show all that changes; see editForm.PairsNewField. The user must then confirm.
+	Partial bool
 	// Faults says what goes wrong without the change. It is set only before the first check of corrected rules.
 	Faults []string
 }
@@ -133,7 +135,7 @@ func (p *pages) apply(r *web.Request, v *review) (web.Response, error) {
 
 // continueReview does what the field "step" selects.
 func (p *pages) continueReview(r *web.Request) (web.Response, error) {
-	v := &review{Change: &adminv1.SyncChange{}, Tab: r.Get("tab"), Version: r.Get("version"), Plans: plansOf(r.Form)}
+	v := &review{Change: &adminv1.SyncChange{}, Tab: r.Get("tab"), Version: r.Get("version"), Plans: plansOf(r.Form), Partial: r.Get("partial") != ""}
 	if protojson.Unmarshal([]byte(r.Get("change")), v.Change) != nil || len(v.Change.Bindings) == 0 {
 		return nil, adminrpc.Invalidf("review the change before you apply it")
 	}
@@ -175,7 +177,7 @@ func (p *pages) pollReview(r *web.Request, v *review) (web.Response, error) {
 			return nil, errors.New("nothing was changed: " + plan.ErrorMessage)
 		}
 	}
-	if v.State() == "done" && (v.Change.Confirmed == v.Impact() || v.Done != "" && !slices.ContainsFunc(v.Plans, display.NeedsConfirmation)) {
+	if v.State() == "done" && (v.Change.Confirmed == v.Impact() || v.Done != "" && !v.Partial && !slices.ContainsFunc(v.Plans, display.NeedsConfirmation)) {
 		return p.apply(r, v)
 	}
 	return p.showReview(r, v), nil

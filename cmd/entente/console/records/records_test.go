@@ -40,6 +40,7 @@ type fakeAgent struct {
 
 	unapplied []*adminv1.UnappliedChange
 	items     []*adminv1.InboxItem
+	checked   *adminv1.CheckRecordResponse // if set, the answer for any record
 }
 
 func newClient(t *testing.T) (*webtest.Client, *fakeAgent) {
@@ -149,7 +150,10 @@ func (*fakeAgent) GetInboxItem(_ context.Context, req *adminv1.GetInboxItemReque
 	}, nil
 }
 
-func (*fakeAgent) CheckRecord(_ context.Context, req *adminv1.CheckRecordRequest) (*adminv1.CheckRecordResponse, error) {
+func (f *fakeAgent) CheckRecord(_ context.Context, req *adminv1.CheckRecordRequest) (*adminv1.CheckRecordResponse, error) {
+	if f.checked != nil {
+		return f.checked, nil
+	}
 	if req.Record == "OPS-3" {
 		return &adminv1.CheckRecordResponse{Result: &adminv1.SyncRecordResponse{
 			LocalRecord: &adminv1.LocalRecord{System: "jira", Number: "OPS-3"}, Cause: adminv1.SyncRecordResponse_CAUSE_NO_MATCH,
@@ -201,8 +205,10 @@ func (f *fakeAgent) ChangeLink(_ context.Context, req *adminv1.ChangeLinkRequest
 
 func (f *fakeAgent) UndoEdits(_ context.Context, req *adminv1.UndoEditsRequest) (*adminv1.UndoEditsResponse, error) {
 	f.undo = req
+	own := version("3", "acme", hostile)
+	own.System = "jira"
 	return &adminv1.UndoEditsResponse{Pact: "ops", Hash: "current", State: f.confirm(req.Hash, "undo"), Reverted: 1, Skipped: 1, Records: 1, Fields: []*adminv1.UndoField{
-		{Record: id, Field: "title", Current: version("3", "globex", hostile), Previous: &adminv1.FieldValue{Text: "null", Empty: true}},
+		{Record: id, Field: "title", Current: own, Previous: &adminv1.FieldValue{Text: "null", Empty: true}},
 		{Record: id, Field: "comments", Current: version("4", "globex", hostile), Code: "undo.entry", LocalRecords: []*adminv1.LocalRecord{{Key: "10"}}},
 	}}, nil
 }
@@ -249,6 +255,30 @@ func TestRecordPage(t *testing.T) {
 func TestUnsharedRecordShowsTheCondition(t *testing.T) {
 	c, _ := newClient(t)
 	c.Get("/records/view?record=OPS-3&system=jira").Want("size(it.labels) == 1", `href="/mappings/jira"`).WantNot("jira.yaml")
+}
+
+func TestUnsharedRecordOffersOnlyWhatWorks(t *testing.T) {
+	c, f := newClient(t)
+	const path = "/records/view?record=printer&system=jira"
+	result := &adminv1.SyncRecordResponse{Pact: "ops", LocalRecord: &adminv1.LocalRecord{System: "jira", Key: "12", Number: "OPS-5"}}
+	f.checked = &adminv1.CheckRecordResponse{Result: result, Title: "Printer jams"}
+	c.Get(path).Want("Printer jams", "OPS-5 in jira", "Share now", "local=OPS-5")
+	f.checked.Effect = adminv1.CheckRecordResponse_EFFECT_OFFER
+	c.Get(path).Want("Offer it for linking").WantNot("Share now")
+	f.checked.Effect = adminv1.CheckRecordResponse_EFFECT_NONE
+	c.Get(path).Want("does not copy the records that begin in jira", "Link to a shared record").WantNot("/records/sync")
+	result.Cause, result.Match = adminv1.SyncRecordResponse_CAUSE_NO_MATCH, "it.x"
+	f.checked.Tested = []*adminv1.CheckRecordResponse_Tested{{Label: "Priority", Value: "Low"}}
+	c.Get(path).Want("Priority Low")
+	f.checked.MissingLabel = "escalate"
+	c.Get(path).Want("It does not have the label escalate").WantNot("it.x")
+	f.checked = &adminv1.CheckRecordResponse{Matches: []*adminv1.CheckRecordResponse_Match{{Key: "12", Number: "OPS-5", Title: hostile}, {Key: "13", Number: "OPS-6", Title: "Printer"}}}
+	c.Get(path).Want("OPS-5", "OPS-6", "record=13")
+}
+
+func TestUndoNamesTheSystemOfAnEdit(t *testing.T) {
+	c, _ := newClient(t)
+	c.Post("/records/undo", "since", "2026-03-02T10:00").Want("in jira, 5 min ago", "at globex, 5 min ago").WantNot("at acme")
 }
 
 func TestUnsharedRecordLeadsToItsItemInTheInbox(t *testing.T) {

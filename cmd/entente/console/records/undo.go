@@ -36,6 +36,16 @@ func (p *pages) undoPage(r *web.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	self, err := p.api.Self(r.Ctx)
+	if err != nil {
+		return nil, err
+	}
+	nameSide := func(site string) string {
+		if site == self.GetSite() {
+			return "Your side"
+		}
+		return site
+	}
 	var names, sites []string
 	for _, pact := range pacts {
 		if pact.Active != nil {
@@ -48,7 +58,7 @@ func (p *pages) undoPage(r *web.Request) (web.Response, error) {
 		Undos        []*adminv1.Undo
 		Reach        map[string]*timestamppb.Timestamp
 	}{
-		Pacts: web.NamedOptions(names, web.Names(r.Ctx).Sync), Sites: append(web.Options("=Any side"), web.Options(lists.SortedSet(sites)...)...),
+		Pacts: web.NamedOptions(names, web.Names(r.Ctx).Sync), Sites: append(web.Options("=Any side"), web.NamedOptions(lists.SortedSet(sites), nameSide)...),
 		Since: time.Now().UTC().Add(-time.Hour).Format(inputTime), Undos: undos[:min(len(undos), maxUndosShown)], Reach: listed.Reach,
 	}).WithForm(r.Form), nil
 }
@@ -70,6 +80,9 @@ func (p *pages) undo(r *web.Request) (web.Response, error) {
 		req.Hash = ""
 	}
 	resp, err := p.api.UndoEdits(r.Ctx, req)
+	if err == nil {
+		resp.Unchanged = lists.Map(resp.Unchanged, web.Names(r.Ctx).Connection)
+	}
 	switch {
 	case err != nil && req.Since == nil:
 		return web.RedirectError(back, err), nil

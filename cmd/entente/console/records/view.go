@@ -210,22 +210,24 @@ func (p *pages) viewUnshared(r *web.Request, system, name string) (web.Response,
 	resp, err := p.api.CheckRecord(r.Ctx, &adminv1.CheckRecordRequest{System: system, Record: name})
 	switch {
 	case adminrpc.CodeOf(err) == codeUnknown:
-		message := fmt.Sprintf("The synced part of %s has no record %s.", web.Names(r.Ctx).System(system), name)
+		message := fmt.Sprintf("The synced part of %s has no record %s. An older record may be found only by its number or link.", web.Names(r.Ctx).System(system), name)
 		return web.RedirectWith(web.URL("/records", "q", name), web.ToneInfo, message), nil
 	case err != nil: // not an error page, which would call the system again every few seconds
 		return web.RedirectError(web.URL("/records", "q", name), err), nil
+	case len(resp.Matches) > 0:
+		return p.views.Page("matches.html", "Records in "+web.Names(r.Ctx).System(system), resp.Matches), nil
 	case resp.LinkedTo != "":
 		return web.Redirect(display.RecordPath(resp.Result.Pact, resp.LinkedTo), ""), nil
 	}
 	local := resp.Result.LocalRecord
-	return p.views.Page("unshared.html", cmp.Or(local.Number, local.Key), resp), nil
+	return p.views.Page("unshared.html", cmp.Or(clip(resp.Title), local.Number, local.Key), resp), nil
 }
 
 // syncCause is display.SyncCause, with the mapping editor's words in place of files and their keys.
 func syncCause(r *adminv1.SyncRecordResponse) string {
 	const condition = "the condition under “Records to share”"
 	return cmp.Or(map[adminv1.SyncRecordResponse_Cause]string{
-		adminv1.SyncRecordResponse_CAUSE_NO_MATCH:        "it does not meet " + condition + ": " + clip(r.Match),
+		adminv1.SyncRecordResponse_CAUSE_NO_MATCH:        "it does not meet " + condition,
 		adminv1.SyncRecordResponse_CAUSE_MATCH_FAILED:    condition + " fails on it",
 		adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE:    "it no longer meets " + condition + ", or is restricted",
 		adminv1.SyncRecordResponse_CAUSE_RESTRICTED:      "it is restricted in its system; lift the restriction, or let the rules share restricted records",
@@ -244,6 +246,8 @@ func (p *pages) sync(r *web.Request) (web.Response, error) {
 		switch {
 		case err != nil:
 			return web.RedirectError(back, err), nil
+		case resp.State == adminv1.SyncRecordResponse_STATE_SHARED && r.Get("offer") != "":
+			return web.Redirect(back, "Your partner can now link one of its records to this one."), nil
 		case resp.State == adminv1.SyncRecordResponse_STATE_SHARED:
 			return web.Redirect(back, "It is shared now."), nil
 		case resp.State == adminv1.SyncRecordResponse_STATE_PENDING:

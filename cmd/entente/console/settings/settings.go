@@ -45,6 +45,7 @@ func (p *pages) list(r *web.Request) (web.Response, error) {
 type sectionData struct {
 	*adminv1.SettingsSection
 	connections.Fields
+	Hub *adminv1.OwnHub // may be nil
 }
 
 func (p *pages) edit(r *web.Request) (web.Response, error) {
@@ -56,7 +57,7 @@ func (p *pages) edit(r *web.Request) (web.Response, error) {
 	if section == nil {
 		return nil, web.NotFoundf("there are no such settings")
 	}
-	data := sectionData{SettingsSection: section}
+	data := sectionData{SettingsSection: section, Hub: all.Hub}
 	data.Add("", data.Settings, data.Values)
 	page := p.views.Page("section.html", data.Title, data)
 	if !r.Posted {

@@ -56,8 +56,10 @@ type picker struct {
 	// Scope is set once the system can be used.
 	Scope *scopeForm
 	// Test is the test that has kept a new connection from being saved.
-	Test        *adminv1.Problem
-	RedirectURL string
+	Test *adminv1.Problem
+	// LacksDatabase means that the form offers to create the database.
+	LacksDatabase bool
+	RedirectURL   string
 	// OwnConnection is the connection that the form's first picker has, or "".
 	OwnConnection string
 	// IsFixed means that the job leaves no other choice, and Focus that the picker gets the keyboard's focus.
@@ -185,7 +187,7 @@ func (k *picker) wantsConnection(form *web.Form) bool {
 func (p *pages) saveConnection(ctx context.Context, c *display.Catalog, k *picker, form *web.Form) bool {
 	prefix := k.Name + "."
 	req := &adminv1.SaveConnectionRequest{
-		Connector: k.Connector.Name, Revision: c.Revision,
+		Connector: k.Connector.Name, Revision: c.Revision, CreateDatabase: form.Get(prefix+"create") == "true",
 		Secret: form.Values.Get(prefix + "secret"), Settings: map[string]string{"auth.method": k.Auth.Method},
 	}
 	for _, s := range slices.Concat(k.Connector.Settings, k.Auth.Settings) {
@@ -201,6 +203,7 @@ func (p *pages) saveConnection(ctx context.Context, c *display.Catalog, k *picke
 		}
 	}
 	form.SetError(err)
+	k.LacksDatabase = resp.GetLacksDatabase()
 	for _, problem := range resp.GetProblems() {
 		k.Mark(form, prefix, k.Auth, problem)
 	}

@@ -87,7 +87,7 @@ func (p *pages) preview(r *web.Request) (web.Response, error) {
 	}
 	d.From, d.To = d.sideOf(d.Original, r), d.sideOf(d.Copy, r)
 	d.arrangeRows()
-	d.Warnings = lists.Map(d.Proposal.Warnings, func(warning string) string { return withNames(s.Names, warning) })
+	d.Warnings = lists.Map(d.Proposal.Warnings, d.withNames)
 	if r.Header.Get("HX-Request") == "" { // otherwise the page keeps the checks that it has
 		if err := p.addChecks(r.Ctx, d); err != nil {
 			return nil, err
@@ -163,13 +163,10 @@ func (p *pages) addChecks(ctx context.Context, d *previewData) error {
 	}
 	notes := d.Proposal.SetupNotes
 	for _, note := range slices.Concat(notes, display.Except(d.Proposal.Notes, notes)) {
-		if id, rest, ok := strings.Cut(note, ": "); ok && !strings.Contains(id, " ") {
-			note = d.Sync.Names.Connection(id) + ": " + rest
-		}
-		d.Notes = append(d.Notes, checkLine{Tone: web.ToneInfo, Text: web.Sentence(note)})
+		d.Notes = append(d.Notes, checkLine{Tone: web.ToneInfo, Text: web.Sentence(d.withNames(note))})
 	}
 	for _, c := range resp.Checks {
-		if line := newCheckLine(d.Sync.Names, c, c.Subject != ""); c.Severity == problem.Critical {
+		if line := newCheckLine(d.Sync.Names, c); c.Severity == problem.Critical {
 			d.Failed = append(d.Failed, line)
 		} else if c.Severity == problem.Warning {
 			d.Notes = append(d.Notes, line)
@@ -178,34 +175,25 @@ func (p *pages) addChecks(ctx context.Context, d *previewData) error {
 	return nil
 }
 
-// mentionedID matches the places in which the agent's warnings have the ID of a system or a sync.
-var mentionedID = regexp.MustCompile(`(^|\b(?:[Ii]n|of|through|to) )([\w.-]*\w)`)
-
-// withNames returns a warning with display names in place of IDs.
-func withNames(n *names.Names, warning string) string {
-	return mentionedID.ReplaceAllStringFunc(warning, func(words string) string {
-		match := mentionedID.FindStringSubmatch(words)
-		return match[1] + n.Sync(n.System(match[2]))
-	})
+// withNames returns a note or a warning of the proposal with the names of its systems and syncs.
+func (d *previewData) withNames(text string) string {
+	return cmp.Or(d.Sync.Names.Phrase(d.Proposal.Phrases[text]), text)
 }
 
-// checkLine is the result of a check. Next is what to do about it, and may be empty.
+// checkLine is the result of a check. Next is what to do about it, and Detail has the agent's own words. Both may be empty.
 type checkLine struct {
-	Tone       web.Tone
-	Text, Next string
+	Tone               web.Tone
+	Text, Next, Detail string
 }
 
-// newCheckLine describes a check. The line begins with the name of the check's subject if named is true.
-func newCheckLine(n *names.Names, c *adminv1.Problem, named bool) checkLine {
-	line := checkLine{Text: web.Sentence(n.Message(c)), Tone: map[adminv1.Problem_Severity]web.Tone{
+// newCheckLine describes a check, after the name of its subject.
+func newCheckLine(n *names.Names, c *adminv1.Problem) checkLine {
+	line := checkLine{Text: web.Sentence(n.Message(c)), Next: web.Sentence(c.Remedy), Detail: display.CheckDetail(c), Tone: map[adminv1.Problem_Severity]web.Tone{
 		problem.Passed: web.ToneOK, problem.Info: web.ToneInfo, problem.Skipped: web.ToneWait,
 		problem.Warning: web.ToneWarn, problem.Critical: web.ToneBad,
 	}[c.Severity]}
-	if named {
+	if c.Subject != "" {
 		line.Text = strings.TrimSuffix(n.Labeled(c), ".") + "."
-	}
-	if !strings.Contains(c.Remedy, "entente ") { // the console has a page for each such command
-		line.Next = web.Sentence(c.Remedy)
 	}
 	return line
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 	"github.com/entente-sync/entente/proto/platform/lists"
 	"github.com/entente-sync/entente/proto/problem"
 )
@@ -162,6 +163,7 @@ func (*fake) StartScan(context.Context, *adminv1.StartScanRequest) (*adminv1.Sta
 
 func (f *fake) Propose(context.Context, *adminv1.ProposeRequest) (*adminv1.ProposeResponse, error) {
 	proposal := &adminv1.Proposal{Revision: "r1", PactActive: true, Previews: f.previews, Load: f.load, SetupNotes: f.createResponse.Notes}
+	proposal.Warnings, proposal.Phrases = f.createResponse.Warnings, f.createResponse.Phrases
 	if f.created.GetDraft() {
 		proposal.Choices = proto.CloneOf(f.created)
 	}
@@ -169,7 +171,7 @@ func (f *fake) Propose(context.Context, *adminv1.ProposeRequest) (*adminv1.Propo
 }
 
 func (f *fake) CheckSetup(_ context.Context, req *adminv1.CheckSetupRequest) (*adminv1.CheckSetupResponse, error) {
-	check := &adminv1.Problem{Subject: "jira", Severity: problem.Warning, Message: hostile, Remedy: "entente doctor"}
+	check := &adminv1.Problem{Subject: "jira", Severity: problem.Warning, Message: hostile, Remedy: "grant it", Command: []string{"doctor"}}
 	if req.Trial && !req.Outside {
 		return &adminv1.CheckSetupResponse{Outside: []string{"globex"}}, nil
 	}
@@ -294,6 +296,7 @@ func TestAgentsAnswersAreShownInPlace(t *testing.T) {
 	c.Post(path, both()...).Want("Run them and continue")
 	c.Post(path, both("back", "true")...).WantNot("Run them and continue")
 	f.createResponse = &adminv1.Proposal{Pact: "ops", Notes: []string{"desk: the table logs is left out", hostile}}
+	f.createResponse.Phrases = map[string]*adminv1.Phrase{f.createResponse.Notes[0]: phrase.Format("%s: the table logs is left out", phrase.Connection("desk"))}
 	page := c.Post(path, both("prepare", "PREPARE_RUN")...)
 	if page.Follow().Want("Zendesk: the table logs is left out."); f.created.Prepare != adminv1.SyncChange_PREPARE_RUN {
 		t.Errorf("sent %v", f.created)
@@ -503,4 +506,11 @@ func TestTablesThatDoNotFitNeedAConfirmation(t *testing.T) {
 	if c.Post(path, append(form, "ignore-size", "true")...); f.started == nil {
 		t.Error("not started after the confirmation")
 	}
+}
+
+func TestWarningsAndChecksHaveNamesAndAdvice(t *testing.T) {
+	c, f := newClient(t)
+	warning := phrase.Format("Before you share the files of %s: anybody can add files to jira.", phrase.System("desk"))
+	f.createResponse.Warnings, f.createResponse.Phrases = []string{phrase.Text(warning)}, map[string]*adminv1.Phrase{phrase.Text(warning): warning}
+	c.Get("/setup/preview?sync=ops").Want("Before you share the files of Zendesk: anybody can add files to jira.", "Grant it.").WantNot("doctor")
 }

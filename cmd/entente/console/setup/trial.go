@@ -36,7 +36,7 @@ func (p *pages) trial(r *web.Request) (web.Response, error) {
 		return page, nil
 	}
 	for _, step := range resp.Checks {
-		d.Steps = append(d.Steps, newCheckLine(s.Names, step, step.Subject != ""))
+		d.Steps = append(d.Steps, newCheckLine(s.Names, step))
 		d.Tried = d.Tried || step.Severity == problem.Passed
 		d.Failed = d.Failed || step.Severity == problem.Critical
 	}

@@ -15,7 +15,8 @@ type Form struct {
 	// Values is nil if nothing was submitted.
 	Values url.Values
 
-	raw     url.Values // as submitted
+	request *http.Request // nil unless the form was read from one
+	raw     url.Values    // as submitted
 	problem string
 	errors  map[string]string // by field
 }
@@ -26,7 +27,7 @@ func readForm(r *http.Request) *Form {
 	if r.Method == http.MethodGet {
 		values = r.URL.Query()
 	}
-	form := &Form{Values: url.Values{}, raw: values}
+	form := &Form{Values: url.Values{}, request: r, raw: values}
 	for name, list := range values {
 		for _, value := range list {
 			form.Values.Add(name, strings.ReplaceAll(strings.ToValidUTF8(value, "\uFFFD"), "\r\n", "\n"))
@@ -63,8 +64,12 @@ func (f *Form) Fail(name, message string) {
 
 // SetError marks the whole form as invalid, unless err is nil.
 func (f *Form) SetError(err error) {
-	if err != nil {
+	switch {
+	case err == nil:
+	case f.request == nil:
 		f.problem = ErrorText(err)
+	default:
+		f.problem = errorText(f.request.Context(), err)
 	}
 }
 

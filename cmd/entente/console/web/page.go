@@ -147,6 +147,7 @@ func (p *Page) funcs(r *http.Request) template.FuncMap {
 		"query":     func(name string) string { return r.URL.Query().Get(name) },
 		"withQuery": withQuery,
 		"names":     func() *names.Names { return Names(r.Context()) },
+		"errorText": func(err error) string { return errorText(r.Context(), err) },
 		"form":      func() *Form { return p.form },
 		"formError": func() (template.HTML, error) { return component("formError", p.form.summary()) },
 		"field":     func(first any, rest ...any) (template.HTML, error) { return p.form.render(first, rest) },

@@ -27,7 +27,9 @@ func Redirect(path, message string) Response { return RedirectWith(path, ToneOK,
 
 // RedirectError is like Redirect for an action that has failed and has no form to show again.
 func RedirectError(path string, err error) Response {
-	return RedirectWith(path, ToneBad, ErrorText(err))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		RedirectWith(path, ToneBad, errorText(r.Context(), err)).ServeHTTP(w, r)
+	})
 }
 
 // RedirectWith is like Redirect for a message of any tone. It replaces a target outside this site

@@ -285,11 +285,16 @@ func asError(err error) *adminrpc.Error {
 	return &adminrpc.Error{Status: adminrpc.Internal, Message: err.Error()}
 }
 
-// ErrorText returns an error as sentences for users: its message and hint, without its code.
-func ErrorText(err error) string {
+// ErrorText returns an error as sentences for users: its message and hint, without its code and its command.
+// [Form.SetError], [RedirectError] and the error page also give the systems and syncs their names.
+func ErrorText(err error) string { return errorText(context.Background(), err) }
+
+// errorText is [ErrorText] with the names of the request that ctx belongs to.
+func errorText(ctx context.Context, err error) string {
 	e := asError(err)
-	if e.Hint == "" {
-		return Sentence(e.Message)
+	message := e.Message
+	if e.Phrase != nil {
+		message = Names(ctx).Phrase(e.Phrase)
 	}
-	return Sentence(e.Message) + " " + Sentence(e.Hint)
+	return strings.TrimSpace(Sentence(message) + " " + Sentence(e.Hint))
 }

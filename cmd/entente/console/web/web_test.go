@@ -12,9 +12,12 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin/names"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/phrase"
 )
 
 const formPage = `<h1>{{title}}</h1>{{steps 2}}{{badge "ok" .}}{{notice "warn" .}}<p title="{{.}}">{{.}}</p>{{pager "next"}}
@@ -109,6 +112,25 @@ func TestErrorPages(t *testing.T) {
 		if got := c.Get("/x").Want("It failed.").Status; got != status {
 			t.Errorf("%v: status %d, want %d", err, got, status)
 		}
+	}
+}
+
+func TestErrorHasItsSubjectsAndAdviceButNoCommand(t *testing.T) {
+	c := webtest.New(t)
+	c.Names = names.New("acme", []*adminv1.PactInfo{{Name: "ops"}}, []*adminv1.Mapping{{System: "jira-2", Connection: "cloud", Pact: "ops"}},
+		[]*adminv1.ConnectionInfo{{Name: "cloud", Title: "Jira"}})
+	err := adminrpc.Refusedf("job.running", "%s is busy", phrase.System("jira-2")).WithHint("cancel its job").WithCommand("entente sync load --cancel jira-2")
+	views := c.Site.Parse(fstest.MapFS{"form.html": {Data: []byte(formPage)}}, nil)
+	c.Site.Handle("GET /page", func(*web.Request) (web.Response, error) { return nil, err })
+	c.Site.Handle("GET /redirect", func(*web.Request) (web.Response, error) { return web.RedirectError("/form", err), nil })
+	c.Site.HandlePage("/form", func(r *web.Request) (web.Response, error) {
+		if r.Posted {
+			r.SetError(err)
+		}
+		return views.Page("form.html", "Pets", "").WithForm(r.Form), nil
+	})
+	for _, page := range []*webtest.Result{c.Get("/page"), c.Get("/redirect").Follow(), c.Post("/form")} {
+		page.Want("Jira is busy. Cancel its job.").WantNot("jira-2")
 	}
 }
 

@@ -1183,7 +1183,7 @@ type FieldVersion struct {
 	// only if the agent's journal has the user.
 	User  string      `protobuf:"bytes,5,opt,name=user,proto3" json:"user,omitempty"`
 	Value *FieldValue `protobuf:"bytes,6,opt,name=value,proto3" json:"value,omitempty"`
-	// The system of this agent in which the edit was made. It is set under the same conditions as user.
+	// The system of this agent in which the edit was made. It is set under the same conditions as user, and in an undo.
 	System        string `protobuf:"bytes,20,opt,name=system,proto3" json:"system,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1613,7 +1613,9 @@ type TraceEvent struct {
 	// True if the version marks a record or an entry as live or deleted.
 	Lifecycle bool `protobuf:"varint,16,opt,name=lifecycle,proto3" json:"lifecycle,omitempty"`
 	// The name of the person who wrote a comment or another entry, if the entry has one.
-	Author        string `protobuf:"bytes,17,opt,name=author,proto3" json:"author,omitempty"`
+	Author string `protobuf:"bytes,17,opt,name=author,proto3" json:"author,omitempty"`
+	// For the kind "unlinked": the number of the record that was unlinked, if that is known.
+	Number        string `protobuf:"bytes,18,opt,name=number,proto3" json:"number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1763,6 +1765,13 @@ func (x *TraceEvent) GetLifecycle() bool {
 func (x *TraceEvent) GetAuthor() string {
 	if x != nil {
 		return x.Author
+	}
+	return ""
+}
+
+func (x *TraceEvent) GetNumber() string {
+	if x != nil {
+		return x.Number
 	}
 	return ""
 }
@@ -3294,7 +3303,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x10include_resolved\x18\x06 \x01(\bR\x0fincludeResolved\"y\n" +
 	"\x15ListConflictsResponse\x128\n" +
 	"\tconflicts\x18\x01 \x03(\v2\x1a.entente.admin.v1.ConflictR\tconflicts\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xe7\x03\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xff\x03\n" +
 	"\n" +
 	"TraceEvent\x12*\n" +
 	"\x02at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
@@ -3314,7 +3323,8 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x04code\x18\x0e \x01(\tR\x04code\x12\x12\n" +
 	"\x04note\x18\x0f \x01(\tR\x04note\x12\x1c\n" +
 	"\tlifecycle\x18\x10 \x01(\bR\tlifecycle\x12\x16\n" +
-	"\x06author\x18\x11 \x01(\tR\x06author\"\xbd\x02\n" +
+	"\x06author\x18\x11 \x01(\tR\x06author\x12\x16\n" +
+	"\x06number\x18\x12 \x01(\tR\x06number\"\xbd\x02\n" +
 	"\vFieldInCopy\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x12\n" +

@@ -85,6 +85,59 @@ func (LinkAction) EnumDescriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{0}
 }
 
+// What sharing the record would do.
+type CheckRecordResponse_Effect int32
+
+const (
+	// The other side gets a copy, or the record is matched by its key.
+	CheckRecordResponse_EFFECT_UNSPECIFIED CheckRecordResponse_Effect = 0
+	// The partner gets no copy, but can link one of its records to this one.
+	CheckRecordResponse_EFFECT_OFFER CheckRecordResponse_Effect = 1
+	// The other systems of this agent create no copy.
+	CheckRecordResponse_EFFECT_NONE CheckRecordResponse_Effect = 2
+)
+
+// Enum value maps for CheckRecordResponse_Effect.
+var (
+	CheckRecordResponse_Effect_name = map[int32]string{
+		0: "EFFECT_UNSPECIFIED",
+		1: "EFFECT_OFFER",
+		2: "EFFECT_NONE",
+	}
+	CheckRecordResponse_Effect_value = map[string]int32{
+		"EFFECT_UNSPECIFIED": 0,
+		"EFFECT_OFFER":       1,
+		"EFFECT_NONE":        2,
+	}
+)
+
+func (x CheckRecordResponse_Effect) Enum() *CheckRecordResponse_Effect {
+	p := new(CheckRecordResponse_Effect)
+	*p = x
+	return p
+}
+
+func (x CheckRecordResponse_Effect) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CheckRecordResponse_Effect) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_admin_v1_agent_records_proto_enumTypes[1].Descriptor()
+}
+
+func (CheckRecordResponse_Effect) Type() protoreflect.EnumType {
+	return &file_entente_admin_v1_agent_records_proto_enumTypes[1]
+}
+
+func (x CheckRecordResponse_Effect) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CheckRecordResponse_Effect.Descriptor instead.
+func (CheckRecordResponse_Effect) EnumDescriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{1, 0}
+}
+
 type SyncRecordResponse_State int32
 
 const (
@@ -127,11 +180,11 @@ func (x SyncRecordResponse_State) String() string {
 }
 
 func (SyncRecordResponse_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_records_proto_enumTypes[1].Descriptor()
+	return file_entente_admin_v1_agent_records_proto_enumTypes[2].Descriptor()
 }
 
 func (SyncRecordResponse_State) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_records_proto_enumTypes[1]
+	return &file_entente_admin_v1_agent_records_proto_enumTypes[2]
 }
 
 func (x SyncRecordResponse_State) Number() protoreflect.EnumNumber {
@@ -212,11 +265,11 @@ func (x SyncRecordResponse_Cause) String() string {
 }
 
 func (SyncRecordResponse_Cause) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_records_proto_enumTypes[2].Descriptor()
+	return file_entente_admin_v1_agent_records_proto_enumTypes[3].Descriptor()
 }
 
 func (SyncRecordResponse_Cause) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_records_proto_enumTypes[2]
+	return &file_entente_admin_v1_agent_records_proto_enumTypes[3]
 }
 
 func (x SyncRecordResponse_Cause) Number() protoreflect.EnumNumber {
@@ -231,7 +284,8 @@ func (SyncRecordResponse_Cause) EnumDescriptor() ([]byte, []int) {
 type CheckRecordRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required if the agent has several systems.
-	System        string `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	System string `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	// A number, a key, the record's address, or words of its title.
 	Record        string `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -288,8 +342,16 @@ type CheckRecordResponse struct {
 	// The record's http or https address, if the system reports one.
 	Url string `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
 	// The ID of the shared record that the local record is linked to, or was unlinked from.
-	LinkedTo      string `protobuf:"bytes,3,opt,name=linked_to,json=linkedTo,proto3" json:"linked_to,omitempty"`
-	UnlinkedFrom  string `protobuf:"bytes,4,opt,name=unlinked_from,json=unlinkedFrom,proto3" json:"unlinked_from,omitempty"`
+	LinkedTo     string `protobuf:"bytes,3,opt,name=linked_to,json=linkedTo,proto3" json:"linked_to,omitempty"`
+	UnlinkedFrom string `protobuf:"bytes,4,opt,name=unlinked_from,json=unlinkedFrom,proto3" json:"unlinked_from,omitempty"`
+	// Some of the records, if several have the words in their title. Nothing else is set then.
+	Matches []*CheckRecordResponse_Match `protobuf:"bytes,5,rep,name=matches,proto3" json:"matches,omitempty"`
+	Effect  CheckRecordResponse_Effect   `protobuf:"varint,6,opt,name=effect,proto3,enum=entente.admin.v1.CheckRecordResponse_Effect" json:"effect,omitempty"`
+	// A read-only caller gets neither the title nor the tested fields, and nobody gets those of a restricted record.
+	Title string `protobuf:"bytes,7,opt,name=title,proto3" json:"title,omitempty"`
+	// With CAUSE_NO_MATCH: the label with which the record would match, or else the fields that decide.
+	MissingLabel  string                        `protobuf:"bytes,8,opt,name=missing_label,json=missingLabel,proto3" json:"missing_label,omitempty"`
+	Tested        []*CheckRecordResponse_Tested `protobuf:"bytes,9,rep,name=tested,proto3" json:"tested,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -350,6 +412,41 @@ func (x *CheckRecordResponse) GetUnlinkedFrom() string {
 		return x.UnlinkedFrom
 	}
 	return ""
+}
+
+func (x *CheckRecordResponse) GetMatches() []*CheckRecordResponse_Match {
+	if x != nil {
+		return x.Matches
+	}
+	return nil
+}
+
+func (x *CheckRecordResponse) GetEffect() CheckRecordResponse_Effect {
+	if x != nil {
+		return x.Effect
+	}
+	return CheckRecordResponse_EFFECT_UNSPECIFIED
+}
+
+func (x *CheckRecordResponse) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *CheckRecordResponse) GetMissingLabel() string {
+	if x != nil {
+		return x.MissingLabel
+	}
+	return ""
+}
+
+func (x *CheckRecordResponse) GetTested() []*CheckRecordResponse_Tested {
+	if x != nil {
+		return x.Tested
+	}
+	return nil
 }
 
 type SyncRecordRequest struct {
@@ -849,7 +946,9 @@ type LinkFieldChange struct {
 	Field  string      `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
 	Value  *FieldValue `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
 	// The value that is replaced.
-	Old           *FieldValue `protobuf:"bytes,4,opt,name=old,proto3" json:"old,omitempty"`
+	Old *FieldValue `protobuf:"bytes,4,opt,name=old,proto3" json:"old,omitempty"`
+	// The label of the field in the system that is written. May be empty.
+	Label         string `protobuf:"bytes,5,opt,name=label,proto3" json:"label,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -910,6 +1009,13 @@ func (x *LinkFieldChange) GetOld() *FieldValue {
 		return x.Old
 	}
 	return nil
+}
+
+func (x *LinkFieldChange) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
 }
 
 // LinkPairsRequest has either pairs or a field. With neither, the response only has the sides and their fields.
@@ -1641,6 +1747,120 @@ func (x *ListPairsResponse) GetPairs() []*LinkPair {
 	return nil
 }
 
+// Match is a record that has the requested words in its title.
+type CheckRecordResponse_Match struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Number        string                 `protobuf:"bytes,2,opt,name=number,proto3" json:"number,omitempty"`
+	Title         string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckRecordResponse_Match) Reset() {
+	*x = CheckRecordResponse_Match{}
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckRecordResponse_Match) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckRecordResponse_Match) ProtoMessage() {}
+
+func (x *CheckRecordResponse_Match) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckRecordResponse_Match.ProtoReflect.Descriptor instead.
+func (*CheckRecordResponse_Match) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{1, 0}
+}
+
+func (x *CheckRecordResponse_Match) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *CheckRecordResponse_Match) GetNumber() string {
+	if x != nil {
+		return x.Number
+	}
+	return ""
+}
+
+func (x *CheckRecordResponse_Match) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+// Tested is a local field that the binding's match reads.
+type CheckRecordResponse_Tested struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Label         string                 `protobuf:"bytes,1,opt,name=label,proto3" json:"label,omitempty"`
+	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckRecordResponse_Tested) Reset() {
+	*x = CheckRecordResponse_Tested{}
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckRecordResponse_Tested) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckRecordResponse_Tested) ProtoMessage() {}
+
+func (x *CheckRecordResponse_Tested) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckRecordResponse_Tested.ProtoReflect.Descriptor instead.
+func (*CheckRecordResponse_Tested) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{1, 1}
+}
+
+func (x *CheckRecordResponse_Tested) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *CheckRecordResponse_Tested) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
 var File_entente_admin_v1_agent_records_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
@@ -1648,12 +1868,28 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"$entente/admin/v1/agent_records.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\"entente/admin/v1/agent_holds.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"D\n" +
 	"\x12CheckRecordRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\tR\x06record\"\xa7\x01\n" +
+	"\x06record\x18\x02 \x01(\tR\x06record\"\xf9\x04\n" +
 	"\x13CheckRecordResponse\x12<\n" +
 	"\x06result\x18\x01 \x01(\v2$.entente.admin.v1.SyncRecordResponseR\x06result\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1b\n" +
 	"\tlinked_to\x18\x03 \x01(\tR\blinkedTo\x12#\n" +
-	"\runlinked_from\x18\x04 \x01(\tR\funlinkedFrom\"\xad\x01\n" +
+	"\runlinked_from\x18\x04 \x01(\tR\funlinkedFrom\x12E\n" +
+	"\amatches\x18\x05 \x03(\v2+.entente.admin.v1.CheckRecordResponse.MatchR\amatches\x12D\n" +
+	"\x06effect\x18\x06 \x01(\x0e2,.entente.admin.v1.CheckRecordResponse.EffectR\x06effect\x12\x14\n" +
+	"\x05title\x18\a \x01(\tR\x05title\x12#\n" +
+	"\rmissing_label\x18\b \x01(\tR\fmissingLabel\x12D\n" +
+	"\x06tested\x18\t \x03(\v2,.entente.admin.v1.CheckRecordResponse.TestedR\x06tested\x1aG\n" +
+	"\x05Match\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\tR\x06number\x12\x14\n" +
+	"\x05title\x18\x03 \x01(\tR\x05title\x1a4\n" +
+	"\x06Tested\x12\x14\n" +
+	"\x05label\x18\x01 \x01(\tR\x05label\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"C\n" +
+	"\x06Effect\x12\x16\n" +
+	"\x12EFFECT_UNSPECIFIED\x10\x00\x12\x10\n" +
+	"\fEFFECT_OFFER\x10\x01\x12\x0f\n" +
+	"\vEFFECT_NONE\x10\x02\"\xad\x01\n" +
 	"\x11SyncRecordRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12-\n" +
@@ -1722,12 +1958,13 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\falready_done\x18\t \x01(\bR\valreadyDone\x12;\n" +
 	"\achanges\x18\n" +
 	" \x03(\v2!.entente.admin.v1.LinkFieldChangeR\achanges\x12;\n" +
-	"\tfollowers\x18\v \x03(\v2\x1d.entente.admin.v1.LocalRecordR\tfollowers\"\xa3\x01\n" +
+	"\tfollowers\x18\v \x03(\v2\x1d.entente.admin.v1.LocalRecordR\tfollowers\"\xb9\x01\n" +
 	"\x0fLinkFieldChange\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x122\n" +
 	"\x05value\x18\x03 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\x12.\n" +
-	"\x03old\x18\x04 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x03old\"\x98\x02\n" +
+	"\x03old\x18\x04 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x03old\x12\x14\n" +
+	"\x05label\x18\x05 \x01(\tR\x05label\"\x98\x02\n" +
 	"\x10LinkPairsRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x18\n" +
@@ -1814,77 +2051,83 @@ func file_entente_admin_v1_agent_records_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_records_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_records_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_records_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_entente_admin_v1_agent_records_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_entente_admin_v1_agent_records_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_entente_admin_v1_agent_records_proto_goTypes = []any{
-	(LinkAction)(0),               // 0: entente.admin.v1.LinkAction
-	(SyncRecordResponse_State)(0), // 1: entente.admin.v1.SyncRecordResponse.State
-	(SyncRecordResponse_Cause)(0), // 2: entente.admin.v1.SyncRecordResponse.Cause
-	(*CheckRecordRequest)(nil),    // 3: entente.admin.v1.CheckRecordRequest
-	(*CheckRecordResponse)(nil),   // 4: entente.admin.v1.CheckRecordResponse
-	(*SyncRecordRequest)(nil),     // 5: entente.admin.v1.SyncRecordRequest
-	(*SyncRecordResponse)(nil),    // 6: entente.admin.v1.SyncRecordResponse
-	(*RecordCopy)(nil),            // 7: entente.admin.v1.RecordCopy
-	(*ChangeLinkRequest)(nil),     // 8: entente.admin.v1.ChangeLinkRequest
-	(*ChangeLinkResponse)(nil),    // 9: entente.admin.v1.ChangeLinkResponse
-	(*LinkFieldChange)(nil),       // 10: entente.admin.v1.LinkFieldChange
-	(*LinkPairsRequest)(nil),      // 11: entente.admin.v1.LinkPairsRequest
-	(*LinkPair)(nil),              // 12: entente.admin.v1.LinkPair
-	(*PairedRecord)(nil),          // 13: entente.admin.v1.PairedRecord
-	(*LinkPairResult)(nil),        // 14: entente.admin.v1.LinkPairResult
-	(*PairedSide)(nil),            // 15: entente.admin.v1.PairedSide
-	(*PairField)(nil),             // 16: entente.admin.v1.PairField
-	(*LinkPairsResponse)(nil),     // 17: entente.admin.v1.LinkPairsResponse
-	(*ListPairsRequest)(nil),      // 18: entente.admin.v1.ListPairsRequest
-	(*ListPairsResponse)(nil),     // 19: entente.admin.v1.ListPairsResponse
-	(*durationpb.Duration)(nil),   // 20: google.protobuf.Duration
-	(*LocalRecord)(nil),           // 21: entente.admin.v1.LocalRecord
-	(*Hold)(nil),                  // 22: entente.admin.v1.Hold
-	(ChangeState)(0),              // 23: entente.admin.v1.ChangeState
-	(*FieldValue)(nil),            // 24: entente.admin.v1.FieldValue
-	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
+	(LinkAction)(0),                    // 0: entente.admin.v1.LinkAction
+	(CheckRecordResponse_Effect)(0),    // 1: entente.admin.v1.CheckRecordResponse.Effect
+	(SyncRecordResponse_State)(0),      // 2: entente.admin.v1.SyncRecordResponse.State
+	(SyncRecordResponse_Cause)(0),      // 3: entente.admin.v1.SyncRecordResponse.Cause
+	(*CheckRecordRequest)(nil),         // 4: entente.admin.v1.CheckRecordRequest
+	(*CheckRecordResponse)(nil),        // 5: entente.admin.v1.CheckRecordResponse
+	(*SyncRecordRequest)(nil),          // 6: entente.admin.v1.SyncRecordRequest
+	(*SyncRecordResponse)(nil),         // 7: entente.admin.v1.SyncRecordResponse
+	(*RecordCopy)(nil),                 // 8: entente.admin.v1.RecordCopy
+	(*ChangeLinkRequest)(nil),          // 9: entente.admin.v1.ChangeLinkRequest
+	(*ChangeLinkResponse)(nil),         // 10: entente.admin.v1.ChangeLinkResponse
+	(*LinkFieldChange)(nil),            // 11: entente.admin.v1.LinkFieldChange
+	(*LinkPairsRequest)(nil),           // 12: entente.admin.v1.LinkPairsRequest
+	(*LinkPair)(nil),                   // 13: entente.admin.v1.LinkPair
+	(*PairedRecord)(nil),               // 14: entente.admin.v1.PairedRecord
+	(*LinkPairResult)(nil),             // 15: entente.admin.v1.LinkPairResult
+	(*PairedSide)(nil),                 // 16: entente.admin.v1.PairedSide
+	(*PairField)(nil),                  // 17: entente.admin.v1.PairField
+	(*LinkPairsResponse)(nil),          // 18: entente.admin.v1.LinkPairsResponse
+	(*ListPairsRequest)(nil),           // 19: entente.admin.v1.ListPairsRequest
+	(*ListPairsResponse)(nil),          // 20: entente.admin.v1.ListPairsResponse
+	(*CheckRecordResponse_Match)(nil),  // 21: entente.admin.v1.CheckRecordResponse.Match
+	(*CheckRecordResponse_Tested)(nil), // 22: entente.admin.v1.CheckRecordResponse.Tested
+	(*durationpb.Duration)(nil),        // 23: google.protobuf.Duration
+	(*LocalRecord)(nil),                // 24: entente.admin.v1.LocalRecord
+	(*Hold)(nil),                       // 25: entente.admin.v1.Hold
+	(ChangeState)(0),                   // 26: entente.admin.v1.ChangeState
+	(*FieldValue)(nil),                 // 27: entente.admin.v1.FieldValue
+	(*timestamppb.Timestamp)(nil),      // 28: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_records_proto_depIdxs = []int32{
-	6,  // 0: entente.admin.v1.CheckRecordResponse.result:type_name -> entente.admin.v1.SyncRecordResponse
-	20, // 1: entente.admin.v1.SyncRecordRequest.wait:type_name -> google.protobuf.Duration
-	21, // 2: entente.admin.v1.SyncRecordResponse.local_record:type_name -> entente.admin.v1.LocalRecord
-	1,  // 3: entente.admin.v1.SyncRecordResponse.state:type_name -> entente.admin.v1.SyncRecordResponse.State
-	2,  // 4: entente.admin.v1.SyncRecordResponse.cause:type_name -> entente.admin.v1.SyncRecordResponse.Cause
-	22, // 5: entente.admin.v1.SyncRecordResponse.holds:type_name -> entente.admin.v1.Hold
-	7,  // 6: entente.admin.v1.SyncRecordResponse.copies:type_name -> entente.admin.v1.RecordCopy
-	0,  // 7: entente.admin.v1.ChangeLinkRequest.action:type_name -> entente.admin.v1.LinkAction
-	0,  // 8: entente.admin.v1.ChangeLinkResponse.action:type_name -> entente.admin.v1.LinkAction
-	23, // 9: entente.admin.v1.ChangeLinkResponse.state:type_name -> entente.admin.v1.ChangeState
-	10, // 10: entente.admin.v1.ChangeLinkResponse.changes:type_name -> entente.admin.v1.LinkFieldChange
-	21, // 11: entente.admin.v1.ChangeLinkResponse.followers:type_name -> entente.admin.v1.LocalRecord
-	24, // 12: entente.admin.v1.LinkFieldChange.value:type_name -> entente.admin.v1.FieldValue
-	24, // 13: entente.admin.v1.LinkFieldChange.old:type_name -> entente.admin.v1.FieldValue
-	12, // 14: entente.admin.v1.LinkPairsRequest.pairs:type_name -> entente.admin.v1.LinkPair
-	25, // 15: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
-	12, // 16: entente.admin.v1.LinkPairResult.pair:type_name -> entente.admin.v1.LinkPair
-	13, // 17: entente.admin.v1.LinkPairResult.local:type_name -> entente.admin.v1.PairedRecord
-	13, // 18: entente.admin.v1.LinkPairResult.partner:type_name -> entente.admin.v1.PairedRecord
-	23, // 19: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
-	14, // 20: entente.admin.v1.LinkPairsResponse.results:type_name -> entente.admin.v1.LinkPairResult
-	15, // 21: entente.admin.v1.LinkPairsResponse.local:type_name -> entente.admin.v1.PairedSide
-	15, // 22: entente.admin.v1.LinkPairsResponse.partner:type_name -> entente.admin.v1.PairedSide
-	16, // 23: entente.admin.v1.LinkPairsResponse.fields:type_name -> entente.admin.v1.PairField
-	12, // 24: entente.admin.v1.ListPairsResponse.pairs:type_name -> entente.admin.v1.LinkPair
-	3,  // 25: entente.admin.v1.RecordService.CheckRecord:input_type -> entente.admin.v1.CheckRecordRequest
-	5,  // 26: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
-	8,  // 27: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
-	11, // 28: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
-	18, // 29: entente.admin.v1.RecordService.ListPairs:input_type -> entente.admin.v1.ListPairsRequest
-	4,  // 30: entente.admin.v1.RecordService.CheckRecord:output_type -> entente.admin.v1.CheckRecordResponse
-	6,  // 31: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
-	9,  // 32: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
-	17, // 33: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
-	19, // 34: entente.admin.v1.RecordService.ListPairs:output_type -> entente.admin.v1.ListPairsResponse
-	30, // [30:35] is the sub-list for method output_type
-	25, // [25:30] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	7,  // 0: entente.admin.v1.CheckRecordResponse.result:type_name -> entente.admin.v1.SyncRecordResponse
+	21, // 1: entente.admin.v1.CheckRecordResponse.matches:type_name -> entente.admin.v1.CheckRecordResponse.Match
+	1,  // 2: entente.admin.v1.CheckRecordResponse.effect:type_name -> entente.admin.v1.CheckRecordResponse.Effect
+	22, // 3: entente.admin.v1.CheckRecordResponse.tested:type_name -> entente.admin.v1.CheckRecordResponse.Tested
+	23, // 4: entente.admin.v1.SyncRecordRequest.wait:type_name -> google.protobuf.Duration
+	24, // 5: entente.admin.v1.SyncRecordResponse.local_record:type_name -> entente.admin.v1.LocalRecord
+	2,  // 6: entente.admin.v1.SyncRecordResponse.state:type_name -> entente.admin.v1.SyncRecordResponse.State
+	3,  // 7: entente.admin.v1.SyncRecordResponse.cause:type_name -> entente.admin.v1.SyncRecordResponse.Cause
+	25, // 8: entente.admin.v1.SyncRecordResponse.holds:type_name -> entente.admin.v1.Hold
+	8,  // 9: entente.admin.v1.SyncRecordResponse.copies:type_name -> entente.admin.v1.RecordCopy
+	0,  // 10: entente.admin.v1.ChangeLinkRequest.action:type_name -> entente.admin.v1.LinkAction
+	0,  // 11: entente.admin.v1.ChangeLinkResponse.action:type_name -> entente.admin.v1.LinkAction
+	26, // 12: entente.admin.v1.ChangeLinkResponse.state:type_name -> entente.admin.v1.ChangeState
+	11, // 13: entente.admin.v1.ChangeLinkResponse.changes:type_name -> entente.admin.v1.LinkFieldChange
+	24, // 14: entente.admin.v1.ChangeLinkResponse.followers:type_name -> entente.admin.v1.LocalRecord
+	27, // 15: entente.admin.v1.LinkFieldChange.value:type_name -> entente.admin.v1.FieldValue
+	27, // 16: entente.admin.v1.LinkFieldChange.old:type_name -> entente.admin.v1.FieldValue
+	13, // 17: entente.admin.v1.LinkPairsRequest.pairs:type_name -> entente.admin.v1.LinkPair
+	28, // 18: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
+	13, // 19: entente.admin.v1.LinkPairResult.pair:type_name -> entente.admin.v1.LinkPair
+	14, // 20: entente.admin.v1.LinkPairResult.local:type_name -> entente.admin.v1.PairedRecord
+	14, // 21: entente.admin.v1.LinkPairResult.partner:type_name -> entente.admin.v1.PairedRecord
+	26, // 22: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
+	15, // 23: entente.admin.v1.LinkPairsResponse.results:type_name -> entente.admin.v1.LinkPairResult
+	16, // 24: entente.admin.v1.LinkPairsResponse.local:type_name -> entente.admin.v1.PairedSide
+	16, // 25: entente.admin.v1.LinkPairsResponse.partner:type_name -> entente.admin.v1.PairedSide
+	17, // 26: entente.admin.v1.LinkPairsResponse.fields:type_name -> entente.admin.v1.PairField
+	13, // 27: entente.admin.v1.ListPairsResponse.pairs:type_name -> entente.admin.v1.LinkPair
+	4,  // 28: entente.admin.v1.RecordService.CheckRecord:input_type -> entente.admin.v1.CheckRecordRequest
+	6,  // 29: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
+	9,  // 30: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
+	12, // 31: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
+	19, // 32: entente.admin.v1.RecordService.ListPairs:input_type -> entente.admin.v1.ListPairsRequest
+	5,  // 33: entente.admin.v1.RecordService.CheckRecord:output_type -> entente.admin.v1.CheckRecordResponse
+	7,  // 34: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
+	10, // 35: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
+	18, // 36: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
+	20, // 37: entente.admin.v1.RecordService.ListPairs:output_type -> entente.admin.v1.ListPairsResponse
+	33, // [33:38] is the sub-list for method output_type
+	28, // [28:33] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_records_proto_init() }
@@ -1899,8 +2142,8 @@ func file_entente_admin_v1_agent_records_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_records_proto_rawDesc), len(file_entente_admin_v1_agent_records_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   17,
+			NumEnums:      4,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -9,6 +9,7 @@ package adminv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -146,6 +147,10 @@ type OwnHub struct {
 	LoopbackOnly bool `protobuf:"varint,2,opt,name=loopback_only,json=loopbackOnly,proto3" json:"loopback_only,omitempty"`
 	// The address at which partners reach it, or empty if none is set.
 	PublicAddress string `protobuf:"bytes,3,opt,name=public_address,json=publicAddress,proto3" json:"public_address,omitempty"`
+	// The directory or the bucket of its backups. Only GetSettings sets it.
+	BackupDestination string `protobuf:"bytes,10,opt,name=backup_destination,json=backupDestination,proto3" json:"backup_destination,omitempty"`
+	// When the newest backup was made. Unset if none is known.
+	LastBackup    *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=last_backup,json=lastBackup,proto3" json:"last_backup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -199,6 +204,20 @@ func (x *OwnHub) GetPublicAddress() string {
 		return x.PublicAddress
 	}
 	return ""
+}
+
+func (x *OwnHub) GetBackupDestination() string {
+	if x != nil {
+		return x.BackupDestination
+	}
+	return ""
+}
+
+func (x *OwnHub) GetLastBackup() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LastBackup
+	}
+	return nil
 }
 
 type GetSettingsRequest struct {
@@ -534,7 +553,7 @@ var File_entente_admin_v1_agent_settings_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_settings_proto_rawDesc = "" +
 	"\n" +
-	"%entente/admin/v1/agent_settings.proto\x12\x10entente.admin.v1\x1a\"entente/admin/v1/agent_setup.proto\x1a\x1dentente/admin/v1/common.proto\"\xfb\x02\n" +
+	"%entente/admin/v1/agent_settings.proto\x12\x10entente.admin.v1\x1a\"entente/admin/v1/agent_setup.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfb\x02\n" +
 	"\x0fSettingsSection\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x12\n" +
@@ -547,11 +566,15 @@ const file_entente_admin_v1_agent_settings_proto_rawDesc = "" +
 	"\x06tested\x18\t \x01(\bR\x06tested\x1a9\n" +
 	"\vValuesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd4\x01\n" +
 	"\x06OwnHub\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\rR\x04port\x12#\n" +
 	"\rloopback_only\x18\x02 \x01(\bR\floopbackOnly\x12%\n" +
-	"\x0epublic_address\x18\x03 \x01(\tR\rpublicAddress\"\x14\n" +
+	"\x0epublic_address\x18\x03 \x01(\tR\rpublicAddress\x12-\n" +
+	"\x12backup_destination\x18\n" +
+	" \x01(\tR\x11backupDestination\x12;\n" +
+	"\vlast_backup\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"lastBackup\"\x14\n" +
 	"\x12GetSettingsRequest\"\xac\x01\n" +
 	"\x13GetSettingsResponse\x12=\n" +
 	"\bsections\x18\x01 \x03(\v2!.entente.admin.v1.SettingsSectionR\bsections\x12*\n" +
@@ -604,27 +627,29 @@ var file_entente_admin_v1_agent_settings_proto_goTypes = []any{
 	nil,                              // 8: entente.admin.v1.SettingsSection.ValuesEntry
 	nil,                              // 9: entente.admin.v1.UpdateSettingsRequest.ValuesEntry
 	(*ConnectorSetting)(nil),         // 10: entente.admin.v1.ConnectorSetting
-	(*Problem)(nil),                  // 11: entente.admin.v1.Problem
+	(*timestamppb.Timestamp)(nil),    // 11: google.protobuf.Timestamp
+	(*Problem)(nil),                  // 12: entente.admin.v1.Problem
 }
 var file_entente_admin_v1_agent_settings_proto_depIdxs = []int32{
 	10, // 0: entente.admin.v1.SettingsSection.settings:type_name -> entente.admin.v1.ConnectorSetting
 	8,  // 1: entente.admin.v1.SettingsSection.values:type_name -> entente.admin.v1.SettingsSection.ValuesEntry
-	0,  // 2: entente.admin.v1.GetSettingsResponse.sections:type_name -> entente.admin.v1.SettingsSection
-	1,  // 3: entente.admin.v1.GetSettingsResponse.hub:type_name -> entente.admin.v1.OwnHub
-	9,  // 4: entente.admin.v1.UpdateSettingsRequest.values:type_name -> entente.admin.v1.UpdateSettingsRequest.ValuesEntry
-	11, // 5: entente.admin.v1.UpdateSettingsResponse.problems:type_name -> entente.admin.v1.Problem
-	11, // 6: entente.admin.v1.UpdateSettingsResponse.test:type_name -> entente.admin.v1.Problem
-	2,  // 7: entente.admin.v1.SettingsService.GetSettings:input_type -> entente.admin.v1.GetSettingsRequest
-	4,  // 8: entente.admin.v1.SettingsService.UpdateSettings:input_type -> entente.admin.v1.UpdateSettingsRequest
-	6,  // 9: entente.admin.v1.SettingsService.TakeRecoveryFile:input_type -> entente.admin.v1.TakeRecoveryFileRequest
-	3,  // 10: entente.admin.v1.SettingsService.GetSettings:output_type -> entente.admin.v1.GetSettingsResponse
-	5,  // 11: entente.admin.v1.SettingsService.UpdateSettings:output_type -> entente.admin.v1.UpdateSettingsResponse
-	7,  // 12: entente.admin.v1.SettingsService.TakeRecoveryFile:output_type -> entente.admin.v1.TakeRecoveryFileResponse
-	10, // [10:13] is the sub-list for method output_type
-	7,  // [7:10] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	11, // 2: entente.admin.v1.OwnHub.last_backup:type_name -> google.protobuf.Timestamp
+	0,  // 3: entente.admin.v1.GetSettingsResponse.sections:type_name -> entente.admin.v1.SettingsSection
+	1,  // 4: entente.admin.v1.GetSettingsResponse.hub:type_name -> entente.admin.v1.OwnHub
+	9,  // 5: entente.admin.v1.UpdateSettingsRequest.values:type_name -> entente.admin.v1.UpdateSettingsRequest.ValuesEntry
+	12, // 6: entente.admin.v1.UpdateSettingsResponse.problems:type_name -> entente.admin.v1.Problem
+	12, // 7: entente.admin.v1.UpdateSettingsResponse.test:type_name -> entente.admin.v1.Problem
+	2,  // 8: entente.admin.v1.SettingsService.GetSettings:input_type -> entente.admin.v1.GetSettingsRequest
+	4,  // 9: entente.admin.v1.SettingsService.UpdateSettings:input_type -> entente.admin.v1.UpdateSettingsRequest
+	6,  // 10: entente.admin.v1.SettingsService.TakeRecoveryFile:input_type -> entente.admin.v1.TakeRecoveryFileRequest
+	3,  // 11: entente.admin.v1.SettingsService.GetSettings:output_type -> entente.admin.v1.GetSettingsResponse
+	5,  // 12: entente.admin.v1.SettingsService.UpdateSettings:output_type -> entente.admin.v1.UpdateSettingsResponse
+	7,  // 13: entente.admin.v1.SettingsService.TakeRecoveryFile:output_type -> entente.admin.v1.TakeRecoveryFileResponse
+	11, // [11:14] is the sub-list for method output_type
+	8,  // [8:11] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_settings_proto_init() }

@@ -1053,9 +1053,11 @@ type SaveConnectionRequest struct {
 	SkipTest bool `protobuf:"varint,6,opt,name=skip_test,json=skipTest,proto3" json:"skip_test,omitempty"`
 	// Confirms that the new address or account leads to the same records. Without it, such a change of
 	// a connection with started systems has a problem with the key "same_system".
-	SameSystem    bool `protobuf:"varint,7,opt,name=same_system,json=sameSystem,proto3" json:"same_system,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SameSystem bool `protobuf:"varint,7,opt,name=same_system,json=sameSystem,proto3" json:"same_system,omitempty"`
+	// Create an empty database if the address names a database file that does not exist.
+	CreateDatabase bool `protobuf:"varint,8,opt,name=create_database,json=createDatabase,proto3" json:"create_database,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SaveConnectionRequest) Reset() {
@@ -1137,10 +1139,19 @@ func (x *SaveConnectionRequest) GetSameSystem() bool {
 	return false
 }
 
+func (x *SaveConnectionRequest) GetCreateDatabase() bool {
+	if x != nil {
+		return x.CreateDatabase
+	}
+	return false
+}
+
 // SaveConnectionResponse means that nothing was saved if it has problems or a failed test.
 type SaveConnectionResponse struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Problems []*Problem             `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// True if SaveConnectionRequest.create_database would solve the problem of the address.
+	LacksDatabase bool       `protobuf:"varint,10,opt,name=lacks_database,json=lacksDatabase,proto3" json:"lacks_database,omitempty"`
+	Problems      []*Problem `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The path of a failed test is the key of the setting to correct, or "secret".
 	Test *Problem `protobuf:"bytes,2,opt,name=test,proto3" json:"test,omitempty"`
 	// The project, repository or queue to which the address led, if it was that of a page. It is a value for the
@@ -1178,6 +1189,13 @@ func (x *SaveConnectionResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use SaveConnectionResponse.ProtoReflect.Descriptor instead.
 func (*SaveConnectionResponse) Descriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SaveConnectionResponse) GetLacksDatabase() bool {
+	if x != nil {
+		return x.LacksDatabase
+	}
+	return false
 }
 
 func (x *SaveConnectionResponse) GetProblems() []*Problem {
@@ -2706,10 +2724,14 @@ type Proposal struct {
 	// For new sides: changes will pass through one of them to or from another sync. A note has the details.
 	PassesThrough bool `protobuf:"varint,42,opt,name=passes_through,json=passesThrough,proto3" json:"passes_through,omitempty"`
 	// While systems of the sync wait for their start: the change that has added them, and its notes.
-	Choices       *SyncChange `protobuf:"bytes,50,opt,name=choices,proto3" json:"choices,omitempty"`
-	SetupNotes    []string    `protobuf:"bytes,51,rep,name=setup_notes,json=setupNotes,proto3" json:"setup_notes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Choices    *SyncChange `protobuf:"bytes,50,opt,name=choices,proto3" json:"choices,omitempty"`
+	SetupNotes []string    `protobuf:"bytes,51,rep,name=setup_notes,json=setupNotes,proto3" json:"setup_notes,omitempty"`
+	// The phrase of each note and warning that names a system or a sync, by its text.
+	Phrases map[string]*Phrase `protobuf:"bytes,70,rep,name=phrases,proto3" json:"phrases,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// For SyncChange.sample: the number of pairs that continue from an earlier sync. A note names them.
+	ContinuingPairs uint32 `protobuf:"varint,71,opt,name=continuing_pairs,json=continuingPairs,proto3" json:"continuing_pairs,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Proposal) Reset() {
@@ -2901,6 +2923,20 @@ func (x *Proposal) GetSetupNotes() []string {
 		return x.SetupNotes
 	}
 	return nil
+}
+
+func (x *Proposal) GetPhrases() map[string]*Phrase {
+	if x != nil {
+		return x.Phrases
+	}
+	return nil
+}
+
+func (x *Proposal) GetContinuingPairs() uint32 {
+	if x != nil {
+		return x.ContinuingPairs
+	}
+	return 0
 }
 
 // LoadEstimate is what the first load of a sync's tables will take.
@@ -4052,7 +4088,7 @@ type SyncExport_Side struct {
 
 func (x *SyncExport_Side) Reset() {
 	*x = SyncExport_Side{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4064,7 +4100,7 @@ func (x *SyncExport_Side) String() string {
 func (*SyncExport_Side) ProtoMessage() {}
 
 func (x *SyncExport_Side) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[56]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4188,7 +4224,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\vconnections\x18\x01 \x03(\v2 .entente.admin.v1.ConnectionInfoR\vconnections\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x1a\n" +
 	"\brevision\x18\x03 \x01(\tR\brevision\x12\x1b\n" +
-	"\tread_only\x18\x04 \x01(\bR\breadOnly\"\xd0\x02\n" +
+	"\tread_only\x18\x04 \x01(\bR\breadOnly\"\xf9\x02\n" +
 	"\x15SaveConnectionRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tconnector\x18\x02 \x01(\tR\tconnector\x12Q\n" +
@@ -4197,11 +4233,14 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\brevision\x18\x05 \x01(\tR\brevision\x12\x1b\n" +
 	"\tskip_test\x18\x06 \x01(\bR\bskipTest\x12\x1f\n" +
 	"\vsame_system\x18\a \x01(\bR\n" +
-	"sameSystem\x1a;\n" +
+	"sameSystem\x12'\n" +
+	"\x0fcreate_database\x18\b \x01(\bR\x0ecreateDatabase\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x98\x01\n" +
-	"\x16SaveConnectionResponse\x125\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbf\x01\n" +
+	"\x16SaveConnectionResponse\x12%\n" +
+	"\x0elacks_database\x18\n" +
+	" \x01(\bR\rlacksDatabase\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x12-\n" +
 	"\x04test\x18\x02 \x01(\v2\x19.entente.admin.v1.ProblemR\x04test\x12\x18\n" +
 	"\aproject\x18\x14 \x01(\tR\aproject\"+\n" +
@@ -4352,7 +4391,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"?\n" +
 	"\x05Start\x12\x1a\n" +
 	"\bexisting\x18\x01 \x01(\bR\bexisting\x12\x1a\n" +
-	"\bdistinct\x18\x02 \x01(\bR\bdistinct\"\xe3\b\n" +
+	"\bdistinct\x18\x02 \x01(\bR\bdistinct\"\xa7\n" +
+	"\n" +
 	"\bProposal\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x12A\n" +
 	"\fpreparations\x18\x02 \x03(\v2\x1d.entente.admin.v1.PreparationR\fpreparations\x12\x12\n" +
@@ -4382,14 +4422,19 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x0epasses_through\x18* \x01(\bR\rpassesThrough\x126\n" +
 	"\achoices\x182 \x01(\v2\x1c.entente.admin.v1.SyncChangeR\achoices\x12\x1f\n" +
 	"\vsetup_notes\x183 \x03(\tR\n" +
-	"setupNotes\x1aH\n" +
+	"setupNotes\x12A\n" +
+	"\aphrases\x18F \x03(\v2'.entente.admin.v1.Proposal.PhrasesEntryR\aphrases\x12)\n" +
+	"\x10continuing_pairs\x18G \x01(\rR\x0fcontinuingPairs\x1aH\n" +
 	"\x04Text\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\tR\x06before\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\tR\x05after\x1aA\n" +
 	"\x13AllFilesOffersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf3\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aT\n" +
+	"\fPhrasesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
+	"\x05value\x18\x02 \x01(\v2\x18.entente.admin.v1.PhraseR\x05value:\x028\x01\"\xf3\x01\n" +
 	"\fLoadEstimate\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x04R\x04rows\x125\n" +
 	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\x12\x1d\n" +
@@ -4514,7 +4559,7 @@ func file_entente_admin_v1_agent_setup_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(SyncChange_Prepare)(0),               // 0: entente.admin.v1.SyncChange.Prepare
 	(SyncChange_Remove)(0),                // 1: entente.admin.v1.SyncChange.Remove
@@ -4575,16 +4620,18 @@ var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	nil,                                   // 56: entente.admin.v1.Follow.RenamesEntry
 	(*Proposal_Text)(nil),                 // 57: entente.admin.v1.Proposal.Text
 	nil,                                   // 58: entente.admin.v1.Proposal.AllFilesOffersEntry
-	(*SyncExport_Side)(nil),               // 59: entente.admin.v1.SyncExport.Side
-	nil,                                   // 60: entente.admin.v1.SyncExport.Side.LabelsEntry
-	(*Problem)(nil),                       // 61: entente.admin.v1.Problem
-	(*PactInvitation)(nil),                // 62: entente.admin.v1.PactInvitation
-	(*DraftEdit)(nil),                     // 63: entente.admin.v1.DraftEdit
-	(*Scan)(nil),                          // 64: entente.admin.v1.Scan
-	(*durationpb.Duration)(nil),           // 65: google.protobuf.Duration
-	(*RecordPreview)(nil),                 // 66: entente.admin.v1.RecordPreview
-	(*PreviewCopyRequest)(nil),            // 67: entente.admin.v1.PreviewCopyRequest
-	(*PreviewCopyResponse)(nil),           // 68: entente.admin.v1.PreviewCopyResponse
+	nil,                                   // 59: entente.admin.v1.Proposal.PhrasesEntry
+	(*SyncExport_Side)(nil),               // 60: entente.admin.v1.SyncExport.Side
+	nil,                                   // 61: entente.admin.v1.SyncExport.Side.LabelsEntry
+	(*Problem)(nil),                       // 62: entente.admin.v1.Problem
+	(*PactInvitation)(nil),                // 63: entente.admin.v1.PactInvitation
+	(*DraftEdit)(nil),                     // 64: entente.admin.v1.DraftEdit
+	(*Scan)(nil),                          // 65: entente.admin.v1.Scan
+	(*durationpb.Duration)(nil),           // 66: google.protobuf.Duration
+	(*RecordPreview)(nil),                 // 67: entente.admin.v1.RecordPreview
+	(*Phrase)(nil),                        // 68: entente.admin.v1.Phrase
+	(*PreviewCopyRequest)(nil),            // 69: entente.admin.v1.PreviewCopyRequest
+	(*PreviewCopyResponse)(nil),           // 70: entente.admin.v1.PreviewCopyResponse
 }
 var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	3,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
@@ -4597,83 +4644,85 @@ var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	51, // 7: entente.admin.v1.ConnectionInfo.scope_titles:type_name -> entente.admin.v1.ConnectionInfo.ScopeTitlesEntry
 	9,  // 8: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
 	52, // 9: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	61, // 10: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
-	61, // 11: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
-	61, // 12: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	62, // 10: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
+	62, // 11: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	62, // 12: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
 	24, // 13: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
 	53, // 14: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
-	61, // 15: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
+	62, // 15: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
 	27, // 16: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
 	54, // 17: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
 	28, // 18: entente.admin.v1.SyncChange.sides:type_name -> entente.admin.v1.SetupSide
 	0,  // 19: entente.admin.v1.SyncChange.prepare:type_name -> entente.admin.v1.SyncChange.Prepare
-	62, // 20: entente.admin.v1.SyncChange.invitation:type_name -> entente.admin.v1.PactInvitation
+	63, // 20: entente.admin.v1.SyncChange.invitation:type_name -> entente.admin.v1.PactInvitation
 	40, // 21: entente.admin.v1.SyncChange.exported:type_name -> entente.admin.v1.SyncExport
 	30, // 22: entente.admin.v1.SyncChange.bindings:type_name -> entente.admin.v1.BindingEdit
 	31, // 23: entente.admin.v1.SyncChange.fields:type_name -> entente.admin.v1.FieldEdit
 	32, // 24: entente.admin.v1.SyncChange.follow:type_name -> entente.admin.v1.Follow
 	33, // 25: entente.admin.v1.SyncChange.start:type_name -> entente.admin.v1.Start
 	1,  // 26: entente.admin.v1.SyncChange.remove:type_name -> entente.admin.v1.SyncChange.Remove
-	63, // 27: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
+	64, // 27: entente.admin.v1.BindingEdit.edits:type_name -> entente.admin.v1.DraftEdit
 	2,  // 28: entente.admin.v1.FieldEdit.kind:type_name -> entente.admin.v1.FieldEdit.Kind
 	55, // 29: entente.admin.v1.FieldEdit.choices:type_name -> entente.admin.v1.FieldEdit.Choice
 	56, // 30: entente.admin.v1.Follow.renames:type_name -> entente.admin.v1.Follow.RenamesEntry
-	61, // 31: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
+	62, // 31: entente.admin.v1.Proposal.problems:type_name -> entente.admin.v1.Problem
 	43, // 32: entente.admin.v1.Proposal.preparations:type_name -> entente.admin.v1.Preparation
 	57, // 33: entente.admin.v1.Proposal.files:type_name -> entente.admin.v1.Proposal.Text
 	57, // 34: entente.admin.v1.Proposal.bindings:type_name -> entente.admin.v1.Proposal.Text
 	44, // 35: entente.admin.v1.Proposal.previews:type_name -> entente.admin.v1.SetupPreview
-	64, // 36: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
+	65, // 36: entente.admin.v1.Proposal.plans:type_name -> entente.admin.v1.Scan
 	58, // 37: entente.admin.v1.Proposal.all_files_offers:type_name -> entente.admin.v1.Proposal.AllFilesOffersEntry
 	35, // 38: entente.admin.v1.Proposal.load:type_name -> entente.admin.v1.LoadEstimate
 	29, // 39: entente.admin.v1.Proposal.choices:type_name -> entente.admin.v1.SyncChange
-	65, // 40: entente.admin.v1.LoadEstimate.duration:type_name -> google.protobuf.Duration
-	61, // 41: entente.admin.v1.LoadEstimate.shortages:type_name -> entente.admin.v1.Problem
-	29, // 42: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
-	34, // 43: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
-	29, // 44: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
-	34, // 45: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
-	59, // 46: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
-	40, // 47: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
-	66, // 48: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.RecordPreview
-	45, // 49: entente.admin.v1.SetupPreview.count:type_name -> entente.admin.v1.RecordCount
-	61, // 50: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
-	60, // 51: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
-	7,  // 52: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
-	10, // 53: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
-	12, // 54: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
-	14, // 55: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
-	16, // 56: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
-	18, // 57: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
-	20, // 58: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
-	22, // 59: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
-	25, // 60: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
-	36, // 61: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
-	67, // 62: entente.admin.v1.SetupService.PreviewCopy:input_type -> entente.admin.v1.PreviewCopyRequest
-	38, // 63: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
-	41, // 64: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
-	46, // 65: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
-	48, // 66: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
-	8,  // 67: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
-	11, // 68: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
-	13, // 69: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
-	15, // 70: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
-	17, // 71: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
-	19, // 72: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
-	21, // 73: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
-	23, // 74: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
-	26, // 75: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
-	37, // 76: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
-	68, // 77: entente.admin.v1.SetupService.PreviewCopy:output_type -> entente.admin.v1.PreviewCopyResponse
-	39, // 78: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
-	42, // 79: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
-	47, // 80: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
-	49, // 81: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
-	67, // [67:82] is the sub-list for method output_type
-	52, // [52:67] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	59, // 40: entente.admin.v1.Proposal.phrases:type_name -> entente.admin.v1.Proposal.PhrasesEntry
+	66, // 41: entente.admin.v1.LoadEstimate.duration:type_name -> google.protobuf.Duration
+	62, // 42: entente.admin.v1.LoadEstimate.shortages:type_name -> entente.admin.v1.Problem
+	29, // 43: entente.admin.v1.ProposeRequest.change:type_name -> entente.admin.v1.SyncChange
+	34, // 44: entente.admin.v1.ProposeResponse.proposal:type_name -> entente.admin.v1.Proposal
+	29, // 45: entente.admin.v1.ApplyRequest.change:type_name -> entente.admin.v1.SyncChange
+	34, // 46: entente.admin.v1.ApplyResponse.proposal:type_name -> entente.admin.v1.Proposal
+	60, // 47: entente.admin.v1.SyncExport.sides:type_name -> entente.admin.v1.SyncExport.Side
+	40, // 48: entente.admin.v1.ExportSyncResponse.exported:type_name -> entente.admin.v1.SyncExport
+	67, // 49: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.RecordPreview
+	45, // 50: entente.admin.v1.SetupPreview.count:type_name -> entente.admin.v1.RecordCount
+	62, // 51: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
+	68, // 52: entente.admin.v1.Proposal.PhrasesEntry.value:type_name -> entente.admin.v1.Phrase
+	61, // 53: entente.admin.v1.SyncExport.Side.labels:type_name -> entente.admin.v1.SyncExport.Side.LabelsEntry
+	7,  // 54: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
+	10, // 55: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
+	12, // 56: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
+	14, // 57: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
+	16, // 58: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
+	18, // 59: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
+	20, // 60: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
+	22, // 61: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
+	25, // 62: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
+	36, // 63: entente.admin.v1.SetupService.Propose:input_type -> entente.admin.v1.ProposeRequest
+	69, // 64: entente.admin.v1.SetupService.PreviewCopy:input_type -> entente.admin.v1.PreviewCopyRequest
+	38, // 65: entente.admin.v1.SetupService.Apply:input_type -> entente.admin.v1.ApplyRequest
+	41, // 66: entente.admin.v1.SetupService.ExportSync:input_type -> entente.admin.v1.ExportSyncRequest
+	46, // 67: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
+	48, // 68: entente.admin.v1.SetupService.GetSetupProgress:input_type -> entente.admin.v1.GetSetupProgressRequest
+	8,  // 69: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
+	11, // 70: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
+	13, // 71: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
+	15, // 72: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
+	17, // 73: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
+	19, // 74: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
+	21, // 75: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
+	23, // 76: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
+	26, // 77: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
+	37, // 78: entente.admin.v1.SetupService.Propose:output_type -> entente.admin.v1.ProposeResponse
+	70, // 79: entente.admin.v1.SetupService.PreviewCopy:output_type -> entente.admin.v1.PreviewCopyResponse
+	39, // 80: entente.admin.v1.SetupService.Apply:output_type -> entente.admin.v1.ApplyResponse
+	42, // 81: entente.admin.v1.SetupService.ExportSync:output_type -> entente.admin.v1.ExportSyncResponse
+	47, // 82: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
+	49, // 83: entente.admin.v1.SetupService.GetSetupProgress:output_type -> entente.admin.v1.GetSetupProgressResponse
+	69, // [69:84] is the sub-list for method output_type
+	54, // [54:69] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_setup_proto_init() }
@@ -4694,7 +4743,7 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_setup_proto_rawDesc), len(file_entente_admin_v1_agent_setup_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   58,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -29,6 +29,59 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type Phrase_Kind int32
+
+const (
+	// Ordinary words.
+	Phrase_KIND_UNSPECIFIED Phrase_Kind = 0
+	Phrase_KIND_SYSTEM      Phrase_Kind = 1
+	Phrase_KIND_SYNC        Phrase_Kind = 2
+	Phrase_KIND_CONNECTION  Phrase_Kind = 3
+)
+
+// Enum value maps for Phrase_Kind.
+var (
+	Phrase_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "KIND_SYSTEM",
+		2: "KIND_SYNC",
+		3: "KIND_CONNECTION",
+	}
+	Phrase_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"KIND_SYSTEM":      1,
+		"KIND_SYNC":        2,
+		"KIND_CONNECTION":  3,
+	}
+)
+
+func (x Phrase_Kind) Enum() *Phrase_Kind {
+	p := new(Phrase_Kind)
+	*p = x
+	return p
+}
+
+func (x Phrase_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Phrase_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_admin_v1_common_proto_enumTypes[0].Descriptor()
+}
+
+func (Phrase_Kind) Type() protoreflect.EnumType {
+	return &file_entente_admin_v1_common_proto_enumTypes[0]
+}
+
+func (x Phrase_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Phrase_Kind.Descriptor instead.
+func (Phrase_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{1, 0}
+}
+
 // Severity tells how urgently somebody must act.
 type Problem_Severity int32
 
@@ -77,11 +130,11 @@ func (x Problem_Severity) String() string {
 }
 
 func (Problem_Severity) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_common_proto_enumTypes[0].Descriptor()
+	return file_entente_admin_v1_common_proto_enumTypes[1].Descriptor()
 }
 
 func (Problem_Severity) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_common_proto_enumTypes[0]
+	return &file_entente_admin_v1_common_proto_enumTypes[1]
 }
 
 func (x Problem_Severity) Number() protoreflect.EnumNumber {
@@ -90,7 +143,7 @@ func (x Problem_Severity) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Problem_Severity.Descriptor instead.
 func (Problem_Severity) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{1, 0}
+	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{2, 0}
 }
 
 // ErrorDetail is attached to every error that the admin API returns.
@@ -100,8 +153,12 @@ type ErrorDetail struct {
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	// What failed.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// What the caller can do next. May be empty.
-	Hint          string `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"`
+	// What the caller can do next, in words that fit the console and the command line. May be empty.
+	Hint string `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"`
+	// The command line, or the flags, that go with the hint. May be empty.
+	Command string `protobuf:"bytes,4,opt,name=command,proto3" json:"command,omitempty"`
+	// The message with its subjects. Unset if it has none.
+	Phrase        *Phrase `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -157,6 +214,65 @@ func (x *ErrorDetail) GetHint() string {
 	return ""
 }
 
+func (x *ErrorDetail) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
+func (x *ErrorDetail) GetPhrase() *Phrase {
+	if x != nil {
+		return x.Phrase
+	}
+	return nil
+}
+
+// Phrase is a text in which the systems and syncs are marked, so that a client can show their names.
+type Phrase struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Parts         []*Phrase_Part         `protobuf:"bytes,1,rep,name=parts,proto3" json:"parts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Phrase) Reset() {
+	*x = Phrase{}
+	mi := &file_entente_admin_v1_common_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Phrase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Phrase) ProtoMessage() {}
+
+func (x *Phrase) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_common_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Phrase.ProtoReflect.Descriptor instead.
+func (*Phrase) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Phrase) GetParts() []*Phrase_Part {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
 // Problem is one entry of the list of problems of an agent or a hub. The status command, its exit
 // code, the console, notifications and metrics only render that list. Code, subject and instance
 // together identify an entry.
@@ -200,14 +316,16 @@ type Problem struct {
 	// The key that is wrong: in a file, such as "/fields/status", or in a request, such as "secret" or a ConnectorSetting.key.
 	Path string `protobuf:"bytes,19,opt,name=path,proto3" json:"path,omitempty"`
 	// In a request with several sides, the index of the one that has the key.
-	Side          uint32 `protobuf:"varint,20,opt,name=side,proto3" json:"side,omitempty"`
+	Side uint32 `protobuf:"varint,20,opt,name=side,proto3" json:"side,omitempty"`
+	// If set, the console shows it in place of the message. Only checks and trials set it.
+	Phrase        *Phrase `protobuf:"bytes,30,opt,name=phrase,proto3" json:"phrase,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Problem) Reset() {
 	*x = Problem{}
-	mi := &file_entente_admin_v1_common_proto_msgTypes[1]
+	mi := &file_entente_admin_v1_common_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -219,7 +337,7 @@ func (x *Problem) String() string {
 func (*Problem) ProtoMessage() {}
 
 func (x *Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_common_proto_msgTypes[1]
+	mi := &file_entente_admin_v1_common_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -232,7 +350,7 @@ func (x *Problem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Problem.ProtoReflect.Descriptor instead.
 func (*Problem) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{1}
+	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Problem) GetCode() string {
@@ -375,15 +493,87 @@ func (x *Problem) GetSide() uint32 {
 	return 0
 }
 
+func (x *Problem) GetPhrase() *Phrase {
+	if x != nil {
+		return x.Phrase
+	}
+	return nil
+}
+
+type Phrase_Part struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  Phrase_Kind            `protobuf:"varint,1,opt,name=kind,proto3,enum=entente.admin.v1.Phrase_Kind" json:"kind,omitempty"`
+	// The words, or the name of the subject in the agent's files.
+	Text          string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Phrase_Part) Reset() {
+	*x = Phrase_Part{}
+	mi := &file_entente_admin_v1_common_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Phrase_Part) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Phrase_Part) ProtoMessage() {}
+
+func (x *Phrase_Part) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_common_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Phrase_Part.ProtoReflect.Descriptor instead.
+func (*Phrase_Part) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{1, 0}
+}
+
+func (x *Phrase_Part) GetKind() Phrase_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return Phrase_KIND_UNSPECIFIED
+}
+
+func (x *Phrase_Part) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 var File_entente_admin_v1_common_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\n" +
-	"\x1dentente/admin/v1/common.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"O\n" +
+	"\x1dentente/admin/v1/common.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9b\x01\n" +
 	"\vErrorDetail\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xc5\x05\n" +
+	"\x04hint\x18\x03 \x01(\tR\x04hint\x12\x18\n" +
+	"\acommand\x18\x04 \x01(\tR\acommand\x120\n" +
+	"\x06phrase\x18\x05 \x01(\v2\x18.entente.admin.v1.PhraseR\x06phrase\"\xdf\x01\n" +
+	"\x06Phrase\x123\n" +
+	"\x05parts\x18\x01 \x03(\v2\x1d.entente.admin.v1.Phrase.PartR\x05parts\x1aM\n" +
+	"\x04Part\x121\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1d.entente.admin.v1.Phrase.KindR\x04kind\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"Q\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\x0f\n" +
+	"\vKIND_SYSTEM\x10\x01\x12\r\n" +
+	"\tKIND_SYNC\x10\x02\x12\x13\n" +
+	"\x0fKIND_CONNECTION\x10\x03\"\xf7\x05\n" +
 	"\aProblem\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12>\n" +
 	"\bseverity\x18\x02 \x01(\x0e2\".entente.admin.v1.Problem.SeverityR\bseverity\x120\n" +
@@ -405,7 +595,8 @@ const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\x04line\x18\x11 \x01(\rR\x04line\x12\x16\n" +
 	"\x06column\x18\x12 \x01(\rR\x06column\x12\x12\n" +
 	"\x04path\x18\x13 \x01(\tR\x04path\x12\x12\n" +
-	"\x04side\x18\x14 \x01(\rR\x04side\"\xa1\x01\n" +
+	"\x04side\x18\x14 \x01(\rR\x04side\x120\n" +
+	"\x06phrase\x18\x1e \x01(\v2\x18.entente.admin.v1.PhraseR\x06phrase\"\xa1\x01\n" +
 	"\bSeverity\x12\x18\n" +
 	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x0fSEVERITY_PASSED\x10\xfe\xff\xff\xff\xff\xff\xff\xff\xff\x01\x12\x1d\n" +
@@ -426,22 +617,29 @@ func file_entente_admin_v1_common_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_common_proto_rawDescData
 }
 
-var file_entente_admin_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_admin_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_entente_admin_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_entente_admin_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_entente_admin_v1_common_proto_goTypes = []any{
-	(Problem_Severity)(0),         // 0: entente.admin.v1.Problem.Severity
-	(*ErrorDetail)(nil),           // 1: entente.admin.v1.ErrorDetail
-	(*Problem)(nil),               // 2: entente.admin.v1.Problem
-	(*timestamppb.Timestamp)(nil), // 3: google.protobuf.Timestamp
+	(Phrase_Kind)(0),              // 0: entente.admin.v1.Phrase.Kind
+	(Problem_Severity)(0),         // 1: entente.admin.v1.Problem.Severity
+	(*ErrorDetail)(nil),           // 2: entente.admin.v1.ErrorDetail
+	(*Phrase)(nil),                // 3: entente.admin.v1.Phrase
+	(*Problem)(nil),               // 4: entente.admin.v1.Problem
+	(*Phrase_Part)(nil),           // 5: entente.admin.v1.Phrase.Part
+	(*timestamppb.Timestamp)(nil), // 6: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_common_proto_depIdxs = []int32{
-	0, // 0: entente.admin.v1.Problem.severity:type_name -> entente.admin.v1.Problem.Severity
-	3, // 1: entente.admin.v1.Problem.since:type_name -> google.protobuf.Timestamp
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	3, // 0: entente.admin.v1.ErrorDetail.phrase:type_name -> entente.admin.v1.Phrase
+	5, // 1: entente.admin.v1.Phrase.parts:type_name -> entente.admin.v1.Phrase.Part
+	1, // 2: entente.admin.v1.Problem.severity:type_name -> entente.admin.v1.Problem.Severity
+	6, // 3: entente.admin.v1.Problem.since:type_name -> google.protobuf.Timestamp
+	3, // 4: entente.admin.v1.Problem.phrase:type_name -> entente.admin.v1.Phrase
+	0, // 5: entente.admin.v1.Phrase.Part.kind:type_name -> entente.admin.v1.Phrase.Kind
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_common_proto_init() }
@@ -454,8 +652,8 @@ func file_entente_admin_v1_common_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_common_proto_rawDesc), len(file_entente_admin_v1_common_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   2,
+			NumEnums:      2,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
