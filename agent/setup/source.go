@@ -110,7 +110,11 @@ func explainDraft(ctx context.Context, spec connectors.Spec, opts DraftOptions, 
 		all.add(strings.TrimPrefix(cause.Field, "scope."), "%s", cause.Message)
 	case known && cause.Message != "" && cause.Class == connectors.ClassUnavailable && cause.Status == 0 && isReachable(ctx, opts):
 		// Connectors also wait for a table or file to be corrected.
-		all.add(first, "%s", cause.Message)
+		key := first
+		if strings.Contains(cause.Message, "the setting Key") { // see sqlkit.Misconfigured, whose errors name no field
+			key = "key"
+		}
+		all.add(key, "%s", cause.Message)
 	case called:
 		key := ""
 		if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassInvalid {

@@ -84,7 +84,7 @@ func (p *planner) planLinks(tx store.Tx, it item) (*task, error) {
 	if t, err := p.planNumbers(tx, it, sh, others); err != nil || t != nil {
 		return t, err
 	}
-	return p.planSharing(tx, sh, others)
+	return p.planSharing(tx, it, sh, others)
 }
 
 // planNumbers returns the next write that shows the numbers of others: to the field that the binding names, or a native

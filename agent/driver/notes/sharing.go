@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -40,7 +41,7 @@ func (p *planner) mayNameOtherSide() bool {
 
 // planSharing returns the next note about the end of a record's sync with one of others: that it has ended or resumed, or that
 // a comment came too late. Without these, users would keep replying on a ticket that nobody reads.
-func (p *planner) planSharing(tx store.Tx, sh *shadow.Record, others []reports.Counterpart) (*task, error) {
+func (p *planner) planSharing(tx store.Tx, it item, sh *shadow.Record, others []reports.Counterpart) (*task, error) {
 	if !p.mayNameOtherSide() || sh.IsFollower() {
 		return nil, nil
 	}
@@ -56,12 +57,26 @@ func (p *planner) planSharing(tx store.Tx, sh *shadow.Record, others []reports.C
 	}
 	for i := range ended {
 		for _, next := range []func(store.Tx, *shadow.Record, *reports.Counterpart) (*task, error){p.planEnded, p.planLateComment} {
-			if t, err := next(tx, sh, &ended[i]); err != nil || t != nil {
+			t, err := next(tx, sh, &ended[i])
+			if t != nil && ended[i].End == wording.Closed && p.waited(it) < partnerWait { // the close notes come first
+				t.early, err = p.isSyncing(tx, sh)
+			}
+			if err != nil || t != nil {
 				return t, err
 			}
 		}
 	}
 	return nil, nil
+}
+
+// isSyncing reports whether the core is writing to a record, or is about to read it in order to do so.
+func (p *planner) isSyncing(tx store.Tx, sh *shadow.Record) (bool, error) {
+	writing, err := intents.WriteOpen(tx, p.config.System, sh.ID)
+	if err != nil {
+		return false, err
+	}
+	reading, err := waits.ReadPendingBy(tx, p.config.System, sh.Key, p.config.Now().UnixMilli())
+	return writing || reading, err
 }
 
 // sharingTask returns a task that writes the note for one state of a record's sync. All such tasks have one row in the ledger

@@ -3,14 +3,19 @@
 package up_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -99,4 +104,34 @@ func TestSyncThatWasLeftPassesOnItsLabelAndItsPairs(t *testing.T) {
 		t.Errorf("the condition is %s, and %d pairs continue: %v", condition, preview.ContinuingPairs, preview)
 	}
 	wantText(t, fmt.Sprint(preview.Notes), "OPS-1")
+}
+
+func TestLastCommentArrivesBeforeTheNoteOfTheClosing(t *testing.T) {
+	t.Parallel()
+	const last = "We have installed a new certificate"
+	slowly := func(sim http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body) // the simulator refuses an incomplete one
+			if r.Body = io.NopCloser(bytes.NewReader(body)); bytes.Contains(body, []byte(last)) {
+				time.Sleep(8 * time.Second)
+			}
+			sim.ServeHTTP(w, r)
+		})
+	}
+	desk, team := day.Simulate(t, "servicenow", false), day.SimulateWith(t, "jira", false, simkit.Config{Quota: -1}, slowly)
+	in := start(t, rig.Binary(t), rig.Dir(t))
+	in.Entente("sync", "create", in.addSystem("desk", desk), in.addSystem("team", team), "--template", "mirror", "--yes")
+	key, err := desk.System.Create(t.Context(), map[string]string{"title": "Scanners"})
+	must(t, err)
+	awaitTitles(t, team, "Scanners")
+	must(t, desk.System.Comment(t.Context(), key, last, false))
+	must(t, desk.System.Edit(t.Context(), key, map[string]string{"status": "Closed"}))
+	var comments []simkit.Comment
+	rig.Until(t, "the comment and the note", func() bool {
+		tickets, err := team.System.Tickets(t.Context())
+		must(t, err)
+		comments = tickets[0].Comments
+		return len(comments) >= 2 && strings.Contains(fmt.Sprint(comments), last)
+	})
+	wantText(t, fmt.Sprint(comments[len(comments)-2]), last)
 }
