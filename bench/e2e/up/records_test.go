@@ -73,8 +73,12 @@ func TestIssueOfTheTeamIsFoundAndLinked(t *testing.T) {
 		}
 	}
 	wantText(t, fmt.Sprint(preview.Changes), "In the parser")
-	page := in.read(in.console.Get(in.console.URL + "/records/timeline?" + url.Values{"record": {record}}.Encode()))
-	if strings.Count(page, "OPS-2") == 0 || strings.Contains(page, "escalated as OPS-2") {
+	var page string
+	rig.Until(t, "the number of the new issue in the history", func() bool {
+		page = in.read(in.console.Get(in.console.URL + "/records/timeline?" + url.Values{"record": {record}}.Encode()))
+		return strings.Contains(page, "OPS-2 was linked")
+	})
+	if strings.Contains(page, "escalated as OPS-2") {
 		t.Errorf("the history credits the escalation to the wrong issue:\n%s", page)
 	}
 }
