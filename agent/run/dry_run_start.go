@@ -1,6 +1,9 @@
 package run
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -78,10 +81,18 @@ func (d *DryRun) addExisting(tx store.Tx, result *StartResult, system string, ho
 		}
 		result.Created[system]--
 		for _, name := range lists.SortedKeys(old.Fields) {
+			if slices.Contains(old.Guessed, name) && wholeOf(old, old.Guessed) == wholeOf(&now, old.Guessed) {
+				continue // the system has only the whole, which stays
+			}
 			if v := old.Fields[name]; !model.TrimTextValue(v).IsNull() && !v.Equal(now.Fields[name]) {
 				result.Overwrites = append(result.Overwrites, Overwrite{system, old, name, v, now.Fields[name]})
 			}
 		}
 	}
 	return nil
+}
+
+// wholeOf returns the text that the given fields of a record are the parts of, such as a person's name.
+func wholeOf(r *connectors.Record, parts []string) string {
+	return strings.TrimSpace(strings.Join(lists.Map(parts, func(name string) string { return r.Fields[name].AsText() }), " "))
 }
