@@ -141,7 +141,7 @@ func (r *replica) reportVersion(previous, v *ledger.Version) {
 		return
 	case !v.Lists(r.self):
 		departure.Ends = v.Proposer != r.self.Site
-		r.reportStep(departure, codeRemoved, fmt.Sprint(number), "this installation is no longer in the sync since version %d, proposed by %s; synced records stay in your systems", number, v.Proposer)
+		departure.report(r, codeRemoved, fmt.Sprint(number), "this installation is no longer in the sync since version %d, proposed by %s; synced records stay in your systems", number, v.Proposer)
 		return
 	}
 	for _, site := range previous.Pact.Members {
@@ -152,9 +152,9 @@ func (r *replica) reportVersion(previous, v *ledger.Version) {
 		departure.Site, departure.Ends = site, v.Pact.Ended() && site == v.Proposer
 		switch {
 		case hasLeft(previous, v, site):
-			r.reportStep(departure, codeMemberGone, subject, "%s has left in version %d; %s", site, number, consequence)
+			departure.report(r, codeMemberGone, subject, "%s has left in version %d; %s", site, number, consequence)
 		case !v.Pact.IsMember(site):
-			r.reportStep(departure, codeMemberGone, subject, "%s was removed in version %d; %s", site, number, consequence)
+			departure.report(r, codeMemberGone, subject, "%s was removed in version %d; %s", site, number, consequence)
 		case !slices.Equal(previous.AgentsOf(site), v.AgentsOf(site)):
 			r.report(codeAgentsChanged, subject, "the installations of %s have changed in version %d; compare their fingerprints with that partner", site, number)
 		}
@@ -185,7 +185,7 @@ func (r *replica) auditPending() {
 		if x := v.Rejection; x != nil && r.markAudited(x.Signer, "rejection", v.Hash.String()) {
 			r.log(x.Signer.Name(), "sync version rejected", x.Reason, "version", v.Pact.Version, "hash", v.Hash, "signed", formatTime(x.AtMillis))
 			if v.SignedBy(r.self) {
-				r.reportStep(rejectionOf(r.chain.Active(), v), ledger.ErrRejected.Error(), v.Hash.String(), "%s has rejected version %d (%s)", x.Signer.Site, v.Pact.Version, v.Hash)
+				rejectionOf(r.chain.Active(), v).report(r, ledger.ErrRejected.Error(), v.Hash.String(), "%s has rejected version %d (%s)", x.Signer.Site, v.Pact.Version, v.Hash)
 			}
 		}
 	}

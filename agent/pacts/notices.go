@@ -85,8 +85,8 @@ func (r *replica) report(code, subject, format string, args ...any) bool {
 	return true
 }
 
-// reportStep is like report for the step of a partner.
-func (r *replica) reportStep(s step, code, subject, format string, args ...any) {
+// report is like replica.report for the step of a partner.
+func (s step) report(r *replica, code, subject, format string, args ...any) {
 	if r.report(code, subject, format, args...) {
 		r.Reports[len(r.Reports)-1].Step = s
 	}

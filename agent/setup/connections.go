@@ -194,7 +194,7 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 	if text, ok := given["url"]; ok && text != old.Settings["url"] {
 		given["url"] = s.completeAddress(c.spec, text)
 		c.page = text
-		if path := s.missingDatabase(c.spec, given["url"]); path != "" && !req.CreateDatabase {
+		if path := missingDatabase(s, c.spec, given["url"]); path != "" && !req.CreateDatabase {
 			c.lacksDatabase = true
 		} else if path != "" {
 			if err := createDatabase(path); err != nil {

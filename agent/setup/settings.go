@@ -156,7 +156,7 @@ func checkFileKind(s *Service, spec connectors.Spec, address string) string {
 
 // missingDatabase returns the path of the database file that an address names, if that is directly in filesDir and does
 // not exist. Otherwise it returns "".
-func (s *Service) missingDatabase(spec connectors.Spec, address string) string {
+func missingDatabase(s *Service, spec connectors.Spec, address string) string {
 	u, err := url.Parse(address)
 	if err != nil || spec.Setup.Address != connectors.AddressDatabaseFile || u.Scheme != "file" || u.Host != "" {
 		return ""
