@@ -13,5 +13,5 @@ type FixedConfig struct{}
 // ReloadConfig always fails.
 func (FixedConfig) ReloadConfig(context.Context, *adminv1.ReloadConfigRequest) (*adminv1.ReloadConfigResponse, error) {
 	return nil, adminrpc.Refusedf("config.no_file", "this agent was not started from a configuration file").
-		WithHint("change its bindings with entente sync apply")
+		WithHint("change its rules on the command line").WithCommand("entente sync apply")
 }

@@ -171,12 +171,12 @@ func (a *API) ResolveItems(ctx context.Context, name string, req *adminv1.Resolv
 
 // NoItemError returns the error for an ID or a code that no item of the inbox has.
 func NoItemError(name string) error {
-	return adminrpc.NotFoundf(CodeNoItem, "the inbox has no item %q; it may have been resolved already", name).WithHint("entente inbox --all")
+	return adminrpc.NotFoundf(CodeNoItem, "the inbox has no item %q; it may have been resolved already", name).WithCommand("entente inbox --all")
 }
 
 // ActionError returns the error for an action that an item does not offer.
 func ActionError(item *adminv1.InboxItem, action adminv1.InboxAction) error {
-	return adminrpc.Invalidf("the action %s is not possible here", ActionName(action)).WithHint("entente inbox show %s", item.Id)
+	return adminrpc.Invalidf("the action %s is not possible here", ActionName(action)).WithHint("choose one of the item's actions").WithCommand("entente inbox show %s", item.Id)
 }
 
 // FixHandler serves ResolveInboxItem for a process whose admin API is next. It carries out the actions that save a file,

@@ -29,9 +29,9 @@ func (s *Service) find(name string) (*replica, error) {
 	case name != "":
 		return nil, errUnknown(crdt.Pact(name))
 	case len(matches) == 0:
-		return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has no pact").WithHint("create one with entente sync invite, or join one with entente sync accept")
+		return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has no pact").WithHint("invite a partner, or accept an invitation").WithCommand("entente sync invite, or entente sync accept")
 	}
-	return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has %d pacts", len(matches)).WithHint("give a name from entente sync list")
+	return nil, adminrpc.NotFoundf(codeNoMatch, "this agent has %d pacts", len(matches)).WithHint("name one of them").WithCommand("entente sync list")
 }
 
 // command makes a change that takes effect without the hub, and then tries once to upload it.
@@ -53,7 +53,7 @@ func (r *replica) checkChangeable() error {
 	case adminv1.PactState_PACT_STATE_ACTIVE, adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS:
 		return nil
 	default:
-		return r.stateError("is in the state %q", admin.PactStateName(r.state)).WithHint("see entente sync show")
+		return r.stateError("is in the state %q", admin.PactStateName(r.state)).WithHint("look at the sync").WithCommand("entente sync show")
 	}
 }
 
@@ -160,7 +160,7 @@ func (r *replica) findProposal(prefix string) (*ledger.Version, error) {
 		return strings.HasPrefix(hex.EncodeToString(v.Hash[:]), strings.ToLower(prefix))
 	})
 	if len(matches) != 1 {
-		return nil, adminrpc.NotFoundf(codeNoMatch, "%d open proposals for sync %s match %q", len(matches), r.name, prefix).WithHint("give a hash from entente sync show")
+		return nil, adminrpc.NotFoundf(codeNoMatch, "%d open proposals for sync %s match %q", len(matches), r.name, prefix).WithHint("choose one of the open proposals").WithCommand("entente sync show")
 	}
 	return matches[0], nil
 }
@@ -298,7 +298,7 @@ func (r *replica) draftRemoval(req *adminv1.RemoveFromPactRequest) (ledger.Draft
 		return d, r.stateError("lists no agent %q", req.Agent)
 	}
 	if site := d.Agents[i].Site; len(active.AgentsOf(site)) == 1 {
-		return d, r.stateError("lists no other agent of site %s", site).WithHint("remove the site, or invite it with --replace")
+		return d, r.stateError("lists no other agent of site %s", site).WithHint("remove that partner, or invite it to replace its keys").WithCommand("invite it with --replace")
 	}
 	d.Agents = slices.Delete(d.Agents, i, i+1)
 	return d, nil
@@ -337,7 +337,7 @@ func (s *Service) RestoreTrust(ctx context.Context, req *adminv1.RestoreTrustReq
 	r, err := s.command(ctx, req.Pact, func(r *replica, caller string) error {
 		i := slices.IndexFunc(r.Revoked, func(k ledger.PublicKey) bool { return k.Fingerprint() == fingerprint })
 		if i < 0 {
-			return r.stateError("has no revoked agent with this fingerprint").WithHint("see entente sync show")
+			return r.stateError("has no revoked agent with this fingerprint").WithHint("look at the sync").WithCommand("entente sync show")
 		}
 		key := r.Revoked[i]
 		if isCovered(s.linkLocked(r.Hub).revoked, key) { // s.mu is held

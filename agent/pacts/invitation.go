@@ -238,7 +238,7 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	var inv *ledger.Invitation
 	if err := s.update(o.name, func(r *replica) (err error) {
 		if r.Hub != hub.name && !isHomeless(r) {
-			return r.stateError("is on hub %s", hubLabel(r.Hub)).WithHint("leave out --hub, or give a new sync another name")
+			return r.stateError("is on hub %s", hubLabel(r.Hub)).WithHint("give a new sync another name, or use the server that this one has").WithCommand("leave out --hub")
 		} else if r.Hub != hub.name {
 			hub.adopt(r)
 		}
@@ -330,7 +330,7 @@ func (r *replica) draftOffer(o offer) (ledger.Draft, error) {
 	case o.replace && !isMember:
 		return ledger.Draft{}, r.stateError("has no member %s whose keys could be replaced", o.site)
 	case !o.replace && isMember && o.site != r.self.Site:
-		return ledger.Draft{}, r.stateError("has the member %s already", o.site).WithHint("it can invite a further agent itself; after it has run entente agent init --rekey, invite it with --replace")
+		return ledger.Draft{}, r.stateError("has the member %s already", o.site).WithHint("it can invite a further installation itself, or replace its keys").WithCommand("after it has run entente agent init --rekey, invite it with --replace")
 	}
 	next := *terms
 	next.Members = lists.SortedSet(members)
@@ -364,7 +364,7 @@ func (s *Service) CancelInvitation(ctx context.Context, req *adminv1.CancelInvit
 			return err
 		}
 		if len(matches) != 1 {
-			return adminrpc.NotFoundf(codeNoMatch, "%d open invitations to sync %s match", len(matches), r.name).WithHint("give an ID from entente sync show")
+			return adminrpc.NotFoundf(codeNoMatch, "%d open invitations to sync %s match", len(matches), r.name).WithHint("choose one of the open invitations").WithCommand("entente sync show")
 		}
 		inv := matches[0]
 		if inv.Signer != r.self {
@@ -394,7 +394,7 @@ func (r *replica) checkUnused(prefix string) error {
 		if v.Invitation != (ledger.InvitationID{}) && strings.HasPrefix(hex.EncodeToString(v.Invitation[:]), strings.ToLower(prefix)) &&
 			key != r.self && v.SignedBy(r.self) && r.takesPart() && active.Lists(key) {
 			return r.stateError("has no such open invitation: invitation %s took effect in version %d, and installation %s has joined", invitationName(v.Invitation), v.Pact.Version, key.Name()).
-				WithHint("to take it out again, run %s", removeCommand(active, key))
+				WithHint("to take it out again, remove it from the sync").WithCommand("%s", removeCommand(active, key))
 		}
 	}
 	return nil

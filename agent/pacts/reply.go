@@ -72,7 +72,7 @@ func (s *Service) findInvitation(ctx context.Context, text string) (crdt.Pact, l
 	if wire.ReasonOf(err) == wire.ReasonInviteUnknown {
 		return "", code, adminrpc.NotFoundf(string(wire.ReasonInviteUnknown),
 			"the hub has no such invitation: it was used or canceled, has expired, or the sync has changed; ask for a new code").
-			WithHint("if the pact is on another hub, first join that hub with entente agent join")
+			WithHint("if the sync is on another sync server, first join that server").WithCommand("entente agent join")
 	}
 	if err != nil {
 		return "", code, refusal(err)

@@ -28,11 +28,11 @@ const (
 )
 
 func errUnknown(name crdt.Pact) error {
-	return adminrpc.NotFoundf(codeNoMatch, "there is no sync %q", name).WithHint("see entente sync list")
+	return adminrpc.NotFoundf(codeNoMatch, "there is no sync %q", name).WithHint("check the name").WithCommand("entente sync list")
 }
 
 func errNameTaken(format string, name crdt.Pact) error {
-	return adminrpc.Refusedf(codeNameTaken, format, name).WithHint("give the new pact another name with --name")
+	return adminrpc.Refusedf(codeNameTaken, format, name).WithHint("give the new sync another name").WithCommand("add --name")
 }
 
 // isNameTaken reports whether the hub has refused the first entry of a pact because of another pact.

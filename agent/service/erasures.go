@@ -57,7 +57,7 @@ func (s *ErasureService) EraseRecords(ctx context.Context, req *adminv1.EraseRec
 			return nil, err
 		}
 		if result.Refusal.Code != "" {
-			return nil, RefusalError(result.Refusal, "ask a member that may edit it")
+			return nil, RefusalError(result.Refusal, "ask a member that may edit it", "")
 		}
 		if !result.AlreadyDone {
 			s.Audit(ctx, "record erased", req.Reason, "pact", p.Pact, "record", p.Record, "delete_local", req.DeleteLocal)

@@ -65,7 +65,7 @@ func (r *resolution) answerMigration(ctx context.Context) error {
 		return err
 	}
 	if refusal.Code != "" {
-		return RefusalError(refusal, "entente inbox show "+r.item.Id)
+		return RefusalError(refusal, "look at the item again", "entente inbox show "+r.item.Id)
 	}
 	r.resp.Resolved = r.item.Changes
 	r.Audit(ctx, "migration decided", r.req.Reason, "system", r.item.System.Name, "field", r.item.Field.GetName(), "answer", admin.ActionName(r.req.Action))

@@ -94,7 +94,7 @@ func (r *resolution) run(ctx context.Context) error {
 		return r.resolveHolds(ctx)
 	case action == admin.Retry && r.item.Code == model.CodeLinkUnreadable:
 		return adminrpc.Refusedf(model.CodeLinkUnreadable, "these records may already exist at the partner, and a retry would duplicate them").
-			WithHint("set the agent up again with entente agent init --recovery-key-file, or use --record to retry each record that you know is new")
+			WithHint("set Entente up again with its recovery key, or retry each record that you know is new").WithCommand("entente agent init --recovery-key-file, or use --record")
 	case !isOffered || len(r.req.Records) > 0:
 	case action == admin.Approve, action == admin.Reject:
 		return r.resolveBrakes(ctx)
@@ -128,11 +128,11 @@ func (r *resolution) read(use func(*inboxView) error) error {
 }
 
 func (r *resolution) noRecordError() error {
-	return adminrpc.NotFoundf(admin.CodeNoItem, "the item has no such record; it may have been resolved already").WithHint("entente inbox show %s", r.item.Id)
+	return adminrpc.NotFoundf(admin.CodeNoItem, "the item has no such record; it may have been resolved already").WithHint("look at the item again").WithCommand("entente inbox show %s", r.item.Id)
 }
 
 func (r *resolution) changedError() error {
-	return adminrpc.Refusedf(admin.CodeItemChanged, "the item has changed since it was shown, so nothing was done").WithHint("entente inbox show %s", r.item.Id)
+	return adminrpc.Refusedf(admin.CodeItemChanged, "the item has changed since it was shown, so nothing was done").WithHint("look at the item again").WithCommand("entente inbox show %s", r.item.Id)
 }
 
 // nextHolds returns a batch of the selected holds of a system that follow the cursor after.
@@ -184,7 +184,7 @@ func (r *resolution) resolveHolds(ctx context.Context) error {
 	r.Audit(ctx, "inbox items "+auditedAs[r.req.Action], r.req.Reason, "matched", r.resp.Resolved+r.resp.Refused, "resolved", r.resp.Resolved,
 		"system", r.item.System.Name, "code", r.item.Code, "field", r.item.Field.GetName())
 	if r.resp.Resolved == 0 {
-		return RefusalError(lastRefusal, "entente inbox show "+r.item.Id)
+		return RefusalError(lastRefusal, "look at the item again", "entente inbox show "+r.item.Id)
 	}
 	if r.req.Action == admin.Both { // the new ids need not wait for the next poll
 		_, err := r.Status.PollSystems(ctx, &adminv1.PollSystemsRequest{})
@@ -326,7 +326,7 @@ func (r *resolution) decideConflicts(ctx context.Context) error {
 	case len(selected) == 0:
 		return r.noRecordError()
 	case len(selected) > 1 && (r.req.Action == admin.Restore || notAnOp == nil):
-		return adminrpc.Invalidf("%d conflicts are selected, and this applies to only one", len(selected)).WithHint("entente inbox show %s", r.item.Id)
+		return adminrpc.Invalidf("%d conflicts are selected, and this applies to only one", len(selected)).WithHint("look at the item again").WithCommand("entente inbox show %s", r.item.Id)
 	case r.req.Revision != "" && notAnOp != nil && r.req.Revision != conflictRevision(r.item.conflicts):
 		return r.changedError()
 	}
@@ -348,9 +348,9 @@ func (r *resolution) decideConflicts(ctx context.Context) error {
 	case lastRefusal.Code == effect.RefusedChanged:
 		return r.changedError()
 	case lastRefusal.Code == pact.ReasonWriter:
-		return RefusalError(lastRefusal, "ask a side that may write the field to resolve the conflict")
+		return RefusalError(lastRefusal, "ask a side that may write the field to resolve the conflict", "")
 	}
-	return RefusalError(lastRefusal, "entente inbox show "+r.item.Id)
+	return RefusalError(lastRefusal, "look at the item again", "entente inbox show "+r.item.Id)
 }
 
 // decideConflict resolves one conflict. seen is the op of the current value that the caller has seen, or zero.
@@ -401,7 +401,7 @@ func (r *resolution) link(ctx context.Context) error {
 	case len(holds) == 0:
 		return r.noRecordError()
 	case len(holds) > 1:
-		return adminrpc.Invalidf("this action applies to one record at a time").WithHint("entente inbox show %s", r.item.Id)
+		return adminrpc.Invalidf("this action applies to one record at a time").WithHint("look at the item again").WithCommand("entente inbox show %s", r.item.Id)
 	case !slices.Contains(recordActions(&holds[0]), r.req.Action):
 		return admin.ActionError(r.item.InboxItem, r.req.Action)
 	}
@@ -436,7 +436,7 @@ func (r *resolution) link(ctx context.Context) error {
 	}
 	if result.State == adminv1.ChangeState_CHANGE_STATE_STALE {
 		return adminrpc.Refusedf(admin.CodeItemChanged, "the first record was unlinked, but the second has changed and is not linked yet").
-			WithHint("entente record link %s %s", req.Record, req.Other)
+			WithHint("link it on its own page").WithCommand("entente record link %s %s", req.Record, req.Other)
 	}
 	return nil
 }

@@ -158,11 +158,11 @@ func (p *planner) indexOtherSide(ctx context.Context) error {
 		return nil
 	})
 	if errors.Is(err, reports.ErrFeedBehind) {
-		return adminrpc.Unavailablef(adminrpc.CodeBusy, "%v", err).WithHint("try again in a moment, or check the hub connection with: entente status")
+		return adminrpc.Unavailablef(adminrpc.CodeBusy, "%v", err).WithHint("try again in a moment, or check that Entente reaches its sync server").WithCommand("entente status")
 	}
 	if err == nil && len(p.other.all)+len(p.others) == 0 {
 		return adminrpc.Refusedf("link.no_numbers", "no partner has shared the numbers of its records").
-			WithHint("the partner must set share_number: true in its binding and run its agent unpaused; check --partner if you gave it")
+			WithHint("the partner must share the numbers of its records, and must not be paused").WithCommand("it sets share_number: true in its binding; check --partner if you gave it")
 	}
 	return err
 }

@@ -88,12 +88,9 @@ func (s *RecordService) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkR
 
 func (c *linkChange) refusalError(r effect.Refusal) error {
 	if r.Code == effect.RefusedAlreadyLinked && c.local != nil {
-		return RefusalError(r, "unlink it first").WithCommand("entente record unlink; or, for a second ticket about one bug, entente record link --follow")
+		return RefusalError(r, "unlink it first", "entente record unlink; or, for a second ticket about one bug, entente record link --follow")
 	}
-	if r.Temporary {
-		return RefusalError(r, "")
-	}
-	return RefusalError(r, "look at the record's history").WithCommand("entente record trace %s", c.record.Record)
+	return RefusalError(r, "look at the record's history", "entente record trace "+c.record.Record.String())
 }
 
 func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkChange) (*adminv1.ChangeLinkResponse, error) {

@@ -64,7 +64,7 @@ func (s *RecordService) LinkPairs(ctx context.Context, req *adminv1.LinkPairsReq
 func (s *RecordService) pairedSystem(name, pact string) (*System, error) {
 	systems := slices.DeleteFunc(s.SystemsNamed(name), func(system *System) bool { return pact != "" && pact != string(system.Pact.Name) })
 	if len(systems) != 1 {
-		return nil, adminrpc.Invalidf("%d systems of this agent match", len(systems)).WithHint("name one with --system")
+		return nil, adminrpc.Invalidf("%d systems of this agent match", len(systems)).WithHint("name one of them").WithCommand("add --system")
 	}
 	return systems[0], nil
 }

@@ -85,7 +85,7 @@ func (s *ScanService) scansOf(systems []*System, kind adminv1.Scan_Kind, id stri
 	})
 	if err == nil && id != "" && len(all) == 0 {
 		err = adminrpc.NotFoundf(adminrpc.CodeNotFound, "the agent has no plan or other scan %q; it keeps only the last of each kind in a system", id).
-			WithHint("entente sync show")
+			WithCommand("entente sync show")
 	}
 	return all, err
 }
@@ -168,13 +168,13 @@ func (e *Env) scanCommand(system string, build func(nowMillis int64) event.Event
 func scanRefusal(r effect.Refusal, system string) error {
 	switch r.Code {
 	case effect.RefusedJobRunning:
-		return RefusalError(r, "wait for the job to end, or run: entente sync load --cancel "+system)
+		return RefusalError(r, "wait for the job to end, or cancel it", "entente sync load --cancel "+system)
 	case effect.RefusedPlanRunning:
-		return RefusalError(r, "wait for it, or run: entente sync plan --cancel "+system)
+		return RefusalError(r, "wait for it, or cancel it", "entente sync plan --cancel "+system)
 	case effect.RefusedVerifyReplaced:
-		return RefusalError(r, "run entente verify again")
+		return RefusalError(r, "verify again", "entente verify")
 	}
-	return RefusalError(r, "entente sync show "+system)
+	return RefusalError(r, "", "entente sync show "+system)
 }
 
 // SetScanState pauses, resumes or cancels the selected scans. A job is selected by its system, and must not have ended.
@@ -206,7 +206,7 @@ func (s *ScanService) SetScanState(ctx context.Context, req *adminv1.SetScanStat
 	if !oneJob {
 		selected = lists.Filter(selected, admin.IsOpenScan)
 	} else if len(selected) == 0 {
-		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the system has no job").WithHint("entente sync show %s", req.Name)
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "the system has no job").WithCommand("entente sync show %s", req.Name)
 	}
 	resp := &adminv1.SetScanStateResponse{}
 	for _, one := range selected {

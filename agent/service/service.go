@@ -251,13 +251,13 @@ func (e *Env) Audit(ctx context.Context, action, reason string, attrs ...any) {
 	e.AuditLog.RecordCaller(ctx, action, reason, attrs...)
 }
 
-// RefusalError returns the error for a command that the core refused. The hint is used
-// unless the refusal is temporary.
-func RefusalError(r effect.Refusal, hint string) *adminrpc.Error {
+// RefusalError returns the error for a command that the core refused. The hint and the command
+// are used unless the refusal is temporary.
+func RefusalError(r effect.Refusal, hint, command string) *adminrpc.Error {
 	if r.Temporary {
 		return adminrpc.Unavailablef(r.Code, "%s", r.Message).WithHint("try again in a moment")
 	}
-	return &adminrpc.Error{Status: adminrpc.Refused, Code: r.Code, Message: r.Message, Hint: hint}
+	return &adminrpc.Error{Status: adminrpc.Refused, Code: r.Code, Message: r.Message, Hint: hint, Command: command}
 }
 
 // Time converts Unix milliseconds to a timestamp. It returns nil for 0.

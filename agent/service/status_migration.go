@@ -20,7 +20,7 @@ const drainPoll = 50 * time.Millisecond
 // because the work of one system makes work for another.
 func (s *StatusService) drain(ctx context.Context, systems []*System) error {
 	if !slices.ContainsFunc(systems, func(system *System) bool { return system.Capabilities().Table }) {
-		return adminrpc.Invalidf("only a sync of a database can pause for a migration").WithHint("entente sync pause")
+		return adminrpc.Invalidf("only a sync of a database can pause for a migration").WithHint("pause it in the ordinary way").WithCommand("entente sync pause")
 	}
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
@@ -38,7 +38,7 @@ func (s *StatusService) drain(ctx context.Context, systems []*System) error {
 		}
 		if !retry.Sleep(ctx, drainPoll) && busy != nil {
 			return adminrpc.Refusedf("sync.busy", "nothing was paused, because the changes of %s have not all synced yet", busy.Name).
-				WithHint("see what is pending with entente status, and try again")
+				WithHint("try again when they have synced").WithCommand("entente status")
 		}
 	}
 	return nil

@@ -62,7 +62,7 @@ func (s *StatusService) ResumeSystems(ctx context.Context, req *adminv1.ResumeSy
 func (s *StatusService) sendToSystems(ctx context.Context, name, action, reason string, build func(nowMillis int64, system string) event.Event) ([]*adminv1.Pause, error) {
 	systems := s.SystemsNamed(name)
 	if len(systems) == 0 {
-		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no sync or system %q", name).WithHint("see entente sync list")
+		return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no sync or system %q", name).WithHint("check the name").WithCommand("entente sync list")
 	}
 	systems = lists.Without(systems, func(system *System) bool { return system.AwaitStart })
 	if len(systems) == 0 {

@@ -34,7 +34,7 @@ func (s *ScanService) startVerifications(ctx context.Context, req *adminv1.Start
 	for _, system := range s.Stopped {
 		if req.Name == "" || req.Name == system.System || req.Name == system.Pact {
 			return nil, adminrpc.Unavailablef("verify.system_stopped", "cannot verify %s, because the system is not running", system.System).
-				WithHint("see why with entente status, or name another system")
+				WithHint("name another system, or see why").WithCommand("entente status")
 		}
 	}
 	systems, err := s.systemsNamed(req.Name)
@@ -87,7 +87,7 @@ func (s *ScanService) resolveAcknowledged(names []string, systems []*System) (ma
 		}
 		if !found {
 			return nil, adminrpc.NotFoundf(CodeUnknownName, "%q is not a field of the selected systems", name).
-				WithHint("use a name from: entente verify --last")
+				WithHint("check the name").WithCommand("entente verify --last")
 		}
 	}
 	return accept, nil
@@ -103,7 +103,7 @@ func (s *ScanService) checkCanStart(ctx context.Context, req *adminv1.StartScanR
 			}
 			return adminrpc.Unavailablef("agent.hub_unreachable",
 				"cannot verify %s: Entente is not connected to the hub, so it may lack the latest changes of sync %s", system.Name, system.Pact.Name).
-				WithHint("entente status")
+				WithHint("try again when it is connected").WithCommand("entente status")
 		}
 	}
 	all, err := s.verificationsOf(systems)
@@ -114,7 +114,7 @@ func (s *ScanService) checkCanStart(ctx context.Context, req *adminv1.StartScanR
 		covers := v.Sample == req.Sample && (v.Since == nil) == (req.Since == nil) && Millis(v.Since) <= Millis(req.Since)
 		if admin.IsOpenScan(v) && !covers {
 			return adminrpc.Refusedf("verify.running", "a verification of other records of %s is running", v.System).
-				WithHint("wait for it with entente verify %[1]s --last, or run: entente verify %[1]s --cancel", v.System)
+				WithHint("wait for it, or cancel it").WithCommand("entente verify %[1]s --last, or entente verify %[1]s --cancel", v.System)
 		}
 	}
 	return nil
@@ -196,7 +196,7 @@ func (s *ScanService) ListDifferingRecords(_ context.Context, req *adminv1.ListD
 		}
 		if !ok || status.Open() || status.StartedMillis != Millis(req.Started) {
 			return nil, adminrpc.Refusedf("verify.replaced", "another verification of %s has started since", req.System).
-				WithHint("entente verify %s --last", req.System)
+				WithCommand("entente verify %s --last", req.System)
 		}
 		resp, differences := &adminv1.ListDifferingRecordsResponse{}, 0
 		if status.State != model.ScanDone { // it may not have removed the findings of the one before

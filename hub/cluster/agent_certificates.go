@@ -193,7 +193,7 @@ func (m *Manager) RecordAgent(ctx context.Context, req *clusterv1.RecordAgentReq
 		if !req.ReplaceKeys && !known.TokenUsed && known.Fingerprint != [32]byte{} && known.Fingerprint != c.Fingerprint {
 			return nil, adminrpc.Refusedf(codeOtherKeys, "agent %s/%s last joined with other keys (fingerprint %s); the token was not used",
 				c.Site, c.Name, ledger.Fingerprint(known.Fingerprint)).
-				WithHint("pass its latest recovery key with --recovery-key-file; only if that is lost, add --replace-keys, after which it can join only new pacts")
+				WithCommand("pass its latest recovery key with --recovery-key-file; only if that is lost, add --replace-keys, after which it can join only new pacts")
 		}
 	}
 	if err := m.propose(ctx, c); err != nil {

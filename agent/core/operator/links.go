@@ -207,6 +207,7 @@ func applyUnlink(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) (r effect.C
 	}
 	key := sh.Key
 	t.AddJournalLine(t.PactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Unlinked, System: e.System, Note: "unlinked from " + string(key)})
+	t.AddJournalLine(t.PactOf(e.System).Name, e.Record, journal.Line{Kind: journal.FormerNumber, System: e.System, Note: cmp.Or(sh.Number, string(key))})
 	if err := links.UnlinkKeepingEntries(t, e.System, sh); err != nil {
 		return r, err
 	}

@@ -81,7 +81,7 @@ var (
 	Unmapped      = Obstacle{"The other side has no matching value.", "Choose another value, or ask your administrator to add this one to the sync."}
 	Invalid       = Obstacle{"It is too long, or has a form that the sync does not accept.", "Shorten or correct it, or ask your administrator."}
 	TooLarge      = Obstacle{"It is too large.", "Attach a smaller file, or send this one another way."}
-	NotInComment  = Obstacle{"It is not part of a comment.", "To send it, insert it into a comment that is not restricted or internal."}
+	NotInComment  = Obstacle{"No comment that is shared shows it.", "To send it, insert it into a comment that is not restricted or internal."}
 	NotNamed      = Obstacle{"No comment mentions it.", "To send it, the person who attached it must write the file's name in a public comment."}
 	Misconfigured = Obstacle{"The sync could not process it.", "Ask your administrator to check the sync. You do not need to enter it again."}
 	ReadOnly      = Obstacle{"Only the other side may change this field.", "Set the field back, and ask them to make the change."}

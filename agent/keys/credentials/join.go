@@ -140,17 +140,17 @@ func (o *JoinOptions) recovery(dataDir string, old *Credentials) (Recovery, erro
 		return NewRecovery(), nil
 	case old == nil && base == nil:
 		return Recovery{}, adminrpc.Refusedf(ErrMissing.Error(), "%s has no keys to keep; the token was not used", dataDir).
-			WithHint("run this in the agent's directory, or pass its recovery key with --recovery-key-file")
+			WithHint("run this in the agent's directory, or pass its recovery key").WithCommand("add --recovery-key-file")
 	case old == nil:
 	case old.Agent != o.Token.Agent:
 		return Recovery{}, refuse("%s belongs to agent %s/%s, but the token to %s/%s", dataDir, old.Agent.Site, old.Agent.Name, o.Token.Agent.Site, o.Token.Agent.Name).
-			WithHint("choose another directory with --dir")
+			WithHint("choose another directory").WithCommand("add --dir")
 	case base != nil && base.Seed != old.Recovery.Seed: // the store belongs to the other key too
 		return Recovery{}, refuse("%s was set up with another recovery key", dataDir).
-			WithHint("to go back to the key in --recovery-key-file, move %s away, and run this with an unused token and --replace-keys", dataDir)
+			WithCommand("to go back to the key in --recovery-key-file, move %s away, and run this with an unused token and --replace-keys", dataDir)
 	case o.Mode == JoinNew:
 		return Recovery{}, refuse("%s has keys already", dataDir).
-			WithHint("add --rejoin to keep the keys that partners know, or --rekey to replace them after a theft")
+			WithCommand("add --rejoin to keep the keys that partners know, or --rekey to replace them after a theft")
 	case base == nil:
 		base = &old.Recovery
 	}
@@ -159,7 +159,7 @@ func (o *JoinOptions) recovery(dataDir string, old *Credentials) (Recovery, erro
 		return *base, nil
 	case !base.HasOffline():
 		return Recovery{}, adminrpc.Refusedf(ErrRecovery.Error(), "new keys need the recovery key, which is not in the agent's directory; the token was not used").
-			WithHint("pass the key that entente agent init printed with --recovery-key-file; without it, join as a new member with another site name")
+			WithCommand("pass the key that entente agent init printed with --recovery-key-file; without it, join as a new member with another site name")
 	case old != nil:
 		return base.rekeyed(old.Recovery.Succession.Generation), nil
 	}

@@ -78,7 +78,7 @@ func TestIssueOfTheTeamIsFoundAndLinked(t *testing.T) {
 		page = in.read(in.console.Get(in.console.URL + "/records/timeline?" + url.Values{"record": {record}}.Encode()))
 		return strings.Contains(page, "OPS-2 was linked")
 	})
-	if strings.Contains(page, "escalated as OPS-2") {
+	if !strings.Contains(page, "escalated as OPS-1") {
 		t.Errorf("the history credits the escalation to the wrong issue:\n%s", page)
 	}
 }

@@ -130,7 +130,7 @@ func FindSync(ctx context.Context, api *admin.API, name string) (*Sync, error) {
 			return s, nil
 		}
 	}
-	return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no sync %q", name).WithHint("see entente sync list")
+	return nil, adminrpc.NotFoundf(adminrpc.CodeNotFound, "there is no sync %q", name).WithCommand("entente sync list")
 }
 
 // CountLinked returns the number of a pact's records that are linked in a system of this site, even if that does not run.

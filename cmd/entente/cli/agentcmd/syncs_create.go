@@ -537,7 +537,7 @@ func checkSetup(c *Session, s *display.Sync) (*adminv1.Proposal, error) {
 		}
 	}
 	for _, one := range resp.Checks {
-		line := strings.TrimSuffix(s.Names.Labeled(one)+"; "+one.Remedy, "; ")
+		line := display.CheckLine(s.Names, one)
 		if one.Severity == problem.Critical {
 			failures = append(failures, line)
 		} else if one.Severity == problem.Warning {
@@ -563,7 +563,7 @@ func (f *syncCreation) runTrial(c *Session, s *display.Sync) error {
 	var failures []string
 	for _, step := range steps {
 		step.Subject = cmp.Or(step.Subject, s.Title())
-		line := strings.TrimSuffix(s.Names.Labeled(step)+"; "+step.Remedy, "; ")
+		line := display.CheckLine(s.Names, step)
 		c.PrintErrf("trial: %s\n", render.Printable(line))
 		if step.Severity == problem.Critical {
 			failures = append(failures, line)

@@ -134,7 +134,7 @@ func (a *fakeAgent) GetPact(_ context.Context, req *adminv1.GetPactRequest) (*ad
 		return &adminv1.GetPactResponse{Pact: &adminv1.PactInfo{Active: v}}, nil
 	}
 	if req.Pact != a.info.GetName() {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "pact.no_match", "no such sync").WithHint("see entente sync list")
+		return nil, adminrpc.Errorf(adminrpc.NotFound, "pact.no_match", "no such sync").WithCommand("entente sync list")
 	}
 	return &adminv1.GetPactResponse{Pact: a.info, Self: acme}, nil
 }
@@ -305,7 +305,7 @@ func TestLeaveRemoveAndRotate(t *testing.T) {
 	only[*adminv1.LeavePactRequest](t, a)
 	a.info.Active.Members = append(a.info.Active.Members, "initech")
 	c.Get(remove + "1").Want("must accept").WantNot("permanently")
-	a.err = adminrpc.Errorf(adminrpc.Unavailable, "hub.unreachable", "the server is down").WithHint("check with entente sync show")
+	a.err = adminrpc.Errorf(adminrpc.Unavailable, "hub.unreachable", "the server is down").WithHint("check the sync, and try again").WithCommand("entente sync show")
 	c.Post(remove+"1", "reason", "contract ended").Want("The server is down", "contract ended", "try again").WantNot("entente sync")
 }
 

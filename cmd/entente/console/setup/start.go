@@ -116,6 +116,8 @@ func existingControl(s *display.Sync, proposal *adminv1.Proposal, hasKey, isChat
 	case hasKey:
 		now.Label, now.Help = "Sync them now", "Those that both sides have are matched. Different values wait in the inbox, unless a field syncs one way."
 		later.Label = "Sync each when it changes"
+	case sharing == 0 && proposal.ContinuingPairs > 0:
+		later.Label, later.Help = "Continue the earlier pairs", "Nothing else was synced between them."
 	case sharing == 0:
 		later.Label, later.Help = "Start fresh", "Nothing was synced between them before."
 	}

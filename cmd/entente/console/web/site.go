@@ -268,16 +268,10 @@ func (s *Site) errorPage(status int, title string, e *adminrpc.Error) *Page {
 	return page
 }
 
-// asError returns err as the console shows it: without a hint that is meant for the command line.
+// asError returns any error as one of the admin API.
 func asError(err error) *adminrpc.Error {
 	if e, ok := errors.AsType[*adminrpc.Error](err); ok {
-		switch {
-		case !strings.Contains(e.Hint, "entente ") && !strings.Contains(e.Hint, "--"):
-			return e
-		case e.Status == adminrpc.Unavailable:
-			return e.WithHint("check whether the change has been made, and try again")
-		}
-		return e.WithHint("")
+		return e
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return &adminrpc.Error{Status: adminrpc.Unavailable, Message: "the request took too long", Hint: "check its result, and try again"}
