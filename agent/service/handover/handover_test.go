@@ -25,7 +25,8 @@ func TestEntriesAfterTheLastCopySync(t *testing.T) {
 	}{
 		"all were copied": {entries{comment(100, "It *fails*.")}, entries{comment(101, "➤ Ann Lee commented:\n\nIt fails.")}, nil},
 		"both wrote after the stop": {
-			entries{comment(100, "It fails."), comment(103, "Any news?")}, entries{comment(101, "Ann commented: It fails."), comment(102, "Fixed.")},
+			entries{comment(100, "It fails."), comment(103, "Any news?")},
+			entries{comment(101, "Ann commented: It fails."), comment(102, "Fixed.")},
 			[]string{"Any news?", "Fixed."},
 		},
 		"a footer": {
@@ -36,7 +37,8 @@ func TestEntriesAfterTheLastCopySync(t *testing.T) {
 		"a short text is no copy":  {entries{comment(100, "OK")}, entries{comment(101, "OK, I will close it")}, []string{"OK", "OK, I will close it"}},
 		"an older text is no copy": {entries{comment(110, "Thanks")}, entries{comment(100, "Many thanks")}, []string{"Thanks", "Many thanks"}},
 		"a file came last": {
-			entries{file(100, "log.txt", ""), comment(104, "Seen it?")}, entries{file(101, "log.txt", "Attached"), comment(102, "Attached")},
+			entries{file(100, "log.txt", ""), comment(104, "Seen it?")},
+			entries{file(101, "log.txt", "Attached"), comment(102, "Attached")},
 			[]string{"Seen it?"},
 		},
 		"the tool left it out while it worked": {entries{comment(50, "Internal"), comment(95, "New")}, nil, []string{"New"}},

@@ -84,8 +84,12 @@ func TestHistoryNamesTheRecordsAsTheyWere(t *testing.T) {
 	}{{
 		&adminv1.SystemCopy{System: "team", Number: "OPS-5", State: adminv1.SystemCopy_STATE_SYNCING},
 		[]*adminv1.TraceEvent{
-			{Kind: "shared", System: "desk"}, {Kind: "created", System: "team"}, comment("team", "", "c1"),
-			{Kind: "unlinked", System: "team", Number: "OPS-2"}, {Kind: "linked", System: "team"}, comment("team", "", "c2"),
+			{Kind: "shared", System: "desk"},
+			{Kind: "created", System: "team"},
+			comment("team", "", "c1"),
+			{Kind: "unlinked", System: "team", Number: "OPS-2"},
+			{Kind: "linked", System: "team"},
+			comment("team", "", "c2"),
 		},
 		[]string{"A comment on OPS-5 was shared.", "OPS-5 was linked.", "OPS-2 was unlinked.", "A comment on OPS-2 was shared.", "#1 was escalated as OPS-2."},
 	}, {
