@@ -60,8 +60,7 @@ tests:
     expect: {matches: false}
 `
 
-const companyBinding = `match: 'it.Name != "[not provided]"'   # Salesforce creates such an account when it converts a lead without a company
-fields:
+const companyBinding = `fields:
   name: Name
   website: Website
   phone: Phone
