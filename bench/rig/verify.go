@@ -34,7 +34,7 @@ type Verification struct {
 	Summary  string
 	// Checked is the number of records that were compared.
 	Checked int
-	// OpenConflicts counts those that wait for a decision. They make the exit code 4.
+	// OpenConflicts counts those that wait for a decision. Those in tables make the exit code 4.
 	OpenConflicts int
 	// Differences includes the intended ones, and the converted values.
 	Differences []Difference
@@ -66,7 +66,7 @@ func (s *Server) Verify(args ...string) Verification {
 }
 
 // CheckInSync fails the test unless "entente verify" has records to compare at an agent, and finds them equal: it
-// exits with 0, or with 4 if the test has made conflicts. It logs the intended differences by their kind.
+// exits with 0, or with 4 if the test has made conflicts in tables. It logs the intended differences by their kind.
 func (s *Server) CheckInSync() {
 	s.tb.Helper()
 	began := time.Now()
@@ -82,10 +82,22 @@ func (s *Server) CheckInSync() {
 	}
 	s.tb.Logf("entente verify: %s It took %.0f s; intended or converted: %v", v.Summary, time.Since(began).Seconds(), intended)
 	wantCode := 0
-	if v.OpenConflicts > 0 {
+	if v.OpenConflicts > 0 && s.syncsTables() {
 		wantCode = 4
 	}
 	if v.ExitCode != wantCode || v.Checked == 0 || len(unintended) > 0 {
 		s.tb.Errorf("entente verify compared %d records, and exited with %d:\n%.8000s", v.Checked, v.ExitCode, strings.Join(unintended, "\n"))
 	}
+}
+
+// syncsTables reports whether all systems of an agent are tables.
+func (s *Server) syncsTables() bool {
+	status, err := s.API().Status(s.tb.Context())
+	Must(s.tb, err)
+	for _, system := range status.Systems {
+		if !system.Table {
+			return false
+		}
+	}
+	return true
 }

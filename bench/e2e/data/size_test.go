@@ -270,7 +270,7 @@ func TestConflictsBetweenDatabasesAreAWarning(t *testing.T) {
 		}
 		a.await("verify", "4 true", func() string {
 			v := a.agent.Verify()
-			return fmt.Sprint(v.ExitCode, " ", v.OpenConflicts > 0 && strings.HasPrefix(v.Summary, "100 rows in sync. "+display.Caveats{Conflicts: uint32(v.OpenConflicts)}.String()))
+			return fmt.Sprint(v.ExitCode, " ", v.OpenConflicts > 0 && strings.HasPrefix(v.Summary, "100 rows in sync. "+display.Caveats{TableConflicts: uint32(v.OpenConflicts)}.String()))
 		})
 	})
 }

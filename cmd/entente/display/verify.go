@@ -211,8 +211,9 @@ func clause(n int, singular, plural string) []string {
 
 // Caveats counts what the agent's list of problems adds to a verification: reasons why equal records may still be wrong.
 type Caveats struct {
-	// Conflicts counts the open conflicts that wait for a decision of this site.
-	Conflicts uint32
+	// Conflicts counts the open conflicts that wait for a decision of this site. TableConflicts counts those between tables, where the
+	// replaced write may have been part of a sum.
+	Conflicts, TableConflicts uint32
 	// PartialTables counts the tables that may have hidden rows.
 	PartialTables uint32
 }
@@ -224,6 +225,9 @@ func (c *Caveats) Add(status *adminv1.AgentStatus, pact string) {
 		case p.Severity < problem.Warning, !slices.Contains(p.Pacts, pact):
 		case p.Code == admin.CodeConflictsOpen:
 			c.Conflicts += p.Count
+			if systems := lists.FilterBy(status.Systems, (*adminv1.SystemStatus).GetPact, pact); !lists.ContainsBy(systems, (*adminv1.SystemStatus).GetTable, false) {
+				c.TableConflicts += p.Count
+			}
 		case p.Code == admin.CodeRowsHidden:
 			c.PartialTables++
 		}
@@ -233,8 +237,8 @@ func (c *Caveats) Add(status *adminv1.AgentStatus, pact string) {
 // String returns the sentences that follow the result of a verification, or "" if there are no caveats.
 func (c Caveats) String() string {
 	var sentences []string
-	if c.Conflicts > 0 {
-		sentences = append(sentences, "But an edit was replaced in "+admin.Count(c.Conflicts, "open conflict")+", so equal values may still be wrong.")
+	if c.TableConflicts > 0 {
+		sentences = append(sentences, "But a write was replaced in "+admin.Count(c.TableConflicts, "open conflict")+", so equal values may still be wrong.")
 	}
 	if c.PartialTables > 0 {
 		sentences = append(sentences, "Row security may hide rows of "+admin.Count(c.PartialTables, "table")+", and hidden rows were not compared.")

@@ -37,7 +37,7 @@ The check runs in the agent, within the API quota, and continues after a restart
 the command to wait for it again.
 
 The exit code is 0 only if everything is in sync. It is 1 if records differ, 3 if something
-was not compared, and 4 if the only differences are changes under way, or if a sync
+was not compared, and 4 if the only differences are changes under way, or if a sync of tables
 has open conflicts.`)
 	c.RunE = v.run
 	v.agents.addFlags(c, "system")
